@@ -9,7 +9,7 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -36,7 +36,8 @@ final class Shop {
 
     /** The join token for the tills of an order; the same one if it is asked for again. */
     String sell(String order, int tills) {
-        TokenDesk.Wish wish = new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), tills, new TreeSet<>(), null, false);
+        TokenIssuer.Wish wish =
+                new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), tills, new TreeSet<>(), null, false);
         return await(fabric.tokens().issue(SHOP, new RequestId("order-" + order), wish))
                 .text();
     }

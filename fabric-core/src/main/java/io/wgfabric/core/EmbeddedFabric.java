@@ -16,6 +16,10 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Levels;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -34,7 +38,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RefusalLedger refusals = new RefusalLedger();
-    private final TokenDesk tokens;
+    private final TokenIssuer tokens;
     private final Admission admission;
 
     private EmbeddedFabric(ReplicatedFabric fabric, Bytes sealingKey, InstantSource clock) {
@@ -42,7 +46,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         Sealer sealer = new Sealer(sealingKey.toArray());
         keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
         netmaps = new NetmapPublisher(keyring::signer);
-        tokens = new TokenDesk(fabric, keyring);
+        tokens = new TokenIssuer(fabric, keyring);
         admission = new Admission(fabric, keyring, netmaps, refusals, view -> sealingKey, clock, node -> false);
     }
 
@@ -143,7 +147,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /** Returns the desk that issues join tokens. */
-    public TokenDesk tokens() {
+    public TokenIssuer tokens() {
         return tokens;
     }
 

@@ -1,4 +1,4 @@
-/** The fabric on a replicated log: what turns commands into state, and the duties of a manager. */
+/** The fabric as an application embeds it: tokens, admission, and the check of an exported audit chain. */
 @NullMarked
 package io.wgfabric.core;
 

@@ -82,7 +82,7 @@ class CostsTest {
             .issue(
                     Actor.application("test"),
                     new RequestId("token"),
-                    new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
+                    new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
             .toCompletableFuture()
             .join()
             .text();

@@ -29,9 +29,12 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
+import io.wgfabric.core.manager.Conductor;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -60,12 +63,12 @@ class EmbeddedFabricTest {
         fabric.close();
     }
 
-    private TokenDesk.Issued token(int uses) {
+    private TokenIssuer.Issued token(int uses) {
         return fabric.tokens()
                 .issue(
                         APPLICATION,
                         new RequestId("token" + requests++),
-                        new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), uses, new TreeSet<>(), null, false))
+                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), uses, new TreeSet<>(), null, false))
                 .toCompletableFuture()
                 .join();
     }
@@ -117,7 +120,7 @@ class EmbeddedFabricTest {
 
     @Test
     void aBadCertificateRequestTakesNoUse() {
-        TokenDesk.Issued token = token(1);
+        TokenIssuer.Issued token = token(1);
         JoinRequest good = request(token.text(), "a", "j1");
         JoinRequest bad = new JoinRequest(
                 good.request(),
@@ -320,11 +323,11 @@ class EmbeddedFabricTest {
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
         Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
-        TokenDesk.Issued token = fabric.tokens()
+        TokenIssuer.Issued token = fabric.tokens()
                 .issue(
                         APPLICATION,
                         new RequestId("ephemeral"),
-                        new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, true))
+                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, true))
                 .toCompletableFuture()
                 .join();
         JoinAnswer stays = join(request(token.text(), "stays", "j1"));

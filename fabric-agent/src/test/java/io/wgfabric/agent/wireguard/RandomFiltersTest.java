@@ -1,6 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Ports;
@@ -23,10 +24,14 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** Compares what nft lets in by random rules with what a look at each rule says, by real connections. */
+/**
+ * Compares what nft lets in by random rules with what a look at each rule says, by real connections. What the rules close is closed at
+ * once; what they open may take a moment, since a copy of the last ones counts until it is replaced.
+ */
 class RandomFiltersTest {
     /** {@code -Dfilters=1000} takes three minutes. */
     private static final int FILTERS = Integer.getInteger("filters", 30);
@@ -34,11 +39,19 @@ class RandomFiltersTest {
     private static final long SEED = Long.getLong("filters.seed", 30);
     private static final int[] PORTS = {22, 80, 443, 5432, 7443, 8080};
     private static final int SERVICE = 7443;
+    private static final int ATTEMPTS = 20;
     private static final Prefix BEHIND = Prefix.parse("10.3.1.0/24");
-    private static final List<Address> SOURCES =
-            List.of(Address.parse("10.99.0.2"), Address.parse("10.98.1.1"), Address.parse("10.98.1.2"), Address.parse("10.98.2.1"));
-    private static final String[] FROM = {"10.99.0.2/32", "10.98.0.0/16", "10.98.1.0/24", "10.98.1.2/32", "10.98.2.0/30", "0.0.0.0/0"};
-    private static final String[] OPEN = {"tcp/22", "tcp/80-443", "tcp/5000-9000", "tcp/443", "tcp", "udp", "icmp", "udp/80"};
+    private static final List<Address> SOURCES = List.of(
+            Address.parse("10.99.0.2"),
+            Address.parse("10.98.1.1"),
+            Address.parse("10.98.1.2"),
+            Address.parse("10.98.2.1"));
+    private static final String[] FROM = {
+        "10.99.0.2/32", "10.98.0.0/16", "10.98.1.0/24", "10.98.1.2/32", "10.98.2.0/30", "0.0.0.0/0"
+    };
+    private static final String[] OPEN = {
+        "tcp/22", "tcp/80-443", "tcp/5000-9000", "tcp/443", "tcp", "udp", "icmp", "udp/80"
+    };
 
     private static FilterRule rule(Random random) {
         List<Prefix> from = new ArrayList<>();
@@ -74,6 +87,10 @@ class RandomFiltersTest {
             for (Address source : SOURCES.subList(1, SOURCES.size())) {
                 client.run("ip", "addr", "add", source + "/32", "dev", "eth0");
             }
+            // Both ends learn each other's hardware addresses; a host drops some of many packets that wait for one.
+            for (Address source : SOURCES) {
+                client.run("ping", "-q", "-c", "1", "-I", source.toString(), server.underlay.toString());
+            }
             Firewall firewall = new Firewall(new Commands(server.prefix()));
             PacketFilter filter = new PacketFilter(firewall, "eth0", Set.of("eth0"));
             Process caller = Caller.start(client);
@@ -87,22 +104,33 @@ class RandomFiltersTest {
                     assertEquals(
                             "",
                             filter.keep(new PacketFilter.Scope(
-                                    rules, List.of(server.underlay), List.of(BEHIND), List.of(), Set.of(SERVICE), 51_819)));
+                                    rules,
+                                    List.of(server.underlay),
+                                    List.of(BEHIND),
+                                    List.of(),
+                                    Set.of(SERVICE),
+                                    51_819)));
+                    StringBuilder question = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {
                         for (Address to : List.of(server.underlay, behind)) {
                             for (int port : PORTS) {
-                                questions.write(from + " " + to + " " + port + " ");
+                                question.append(from + " " + to + " " + port + " ");
                                 expected.append(isOpen(rules, from, to, port) ? '1' : '0');
                             }
                         }
                     }
-                    questions.write("\n");
-                    questions.flush();
-                    assertEquals(
-                            expected.toString(),
-                            answers.readLine(),
-                            () -> "-Dfilters.seed=" + SEED + ", " + rules + " for each of " + SOURCES + ", two targets and six ports");
+                    Supplier<String> which = () -> "-Dfilters.seed=" + SEED + ": " + rules;
+                    String answer = "";
+                    for (int attempt = 0; attempt < ATTEMPTS && !answer.contentEquals(expected); attempt++) {
+                        questions.write(question + "\n");
+                        questions.flush();
+                        answer = answers.readLine();
+                        for (int i = 0; i < expected.length(); i++) {
+                            assertFalse(answer.charAt(i) == '1' && expected.charAt(i) == '0', which);
+                        }
+                    }
+                    assertEquals(expected.toString(), answer, which);
                 }
             } finally {
                 caller.destroyForcibly();

@@ -21,7 +21,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.StateView;
+import io.wgfabric.core.replica.StateView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

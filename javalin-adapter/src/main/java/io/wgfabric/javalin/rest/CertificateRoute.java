@@ -2,16 +2,16 @@ package io.wgfabric.javalin.rest;
 
 import io.javalin.http.Context;
 import io.wgfabric.api.Node;
-import io.wgfabric.core.CertificateDesk;
+import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
 import java.security.cert.X509Certificate;
 
 /** The route by which a member gets its next certificate. */
 final class CertificateRoute {
-    private final CertificateDesk desk;
+    private final CertificateIssuer desk;
 
     CertificateRoute(Core core) {
-        desk = new CertificateDesk(core.keyring(), core.clock());
+        desk = new CertificateIssuer(core.keyring(), core.clock());
     }
 
     void renew(Context ctx) {

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.rest;
 
-import io.wgfabric.core.Source;
+import io.wgfabric.core.manager.Source;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

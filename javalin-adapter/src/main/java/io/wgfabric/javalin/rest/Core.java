@@ -4,16 +4,16 @@ import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.Admission;
-import io.wgfabric.core.ClusterKeyring;
-import io.wgfabric.core.NetmapPublisher;
-import io.wgfabric.core.PresharedKeyDesk;
-import io.wgfabric.core.RefusalLedger;
-import io.wgfabric.core.ReplicatedFabric;
-import io.wgfabric.core.SealingDesk;
-import io.wgfabric.core.SigningDesk;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.Drift;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.InstantSource;
 
@@ -27,10 +27,10 @@ public record Core(
         ReplicatedFabric fabric,
         ClusterKeyring keyring,
         Admission admission,
-        TokenDesk tokens,
-        SealingDesk sealing,
-        SigningDesk signing,
-        PresharedKeyDesk preshared,
+        TokenIssuer tokens,
+        SealingKeyRotation sealing,
+        SigningKeyRotation signing,
+        PresharedKeyIssuer preshared,
         NetmapPublisher netmaps,
         RefusalLedger refusals,
         Presence presence,

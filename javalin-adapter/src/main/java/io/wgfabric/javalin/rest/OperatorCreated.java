@@ -7,8 +7,8 @@ import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.core.ClusterKeyring;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.manager.ClusterKeyring;
 import java.util.List;
 import java.util.Objects;
 

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.rest;
 import io.javalin.http.Context;
 import io.wgfabric.api.SigningKey;
 import io.wgfabric.api.SigningKeys;
-import io.wgfabric.core.SigningDesk;
+import io.wgfabric.core.manager.SigningKeyRotation;
 import java.util.Arrays;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ final class SigningKeyRoutes {
      */
     record Retirement(@Nullable Integer generation) {}
 
-    private final SigningDesk desk;
+    private final SigningKeyRotation desk;
     private final Core core;
     private final Answers answers;
 

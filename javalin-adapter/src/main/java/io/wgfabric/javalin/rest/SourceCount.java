@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.rest;
 
-import io.wgfabric.core.Source;
+import io.wgfabric.core.manager.Source;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -4,7 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ public record TokenCreated(
         boolean needsApproval,
         @Nullable Long graceSeconds) {
 
-    static TokenCreated of(TokenDesk.Issued issued) {
+    static TokenCreated of(TokenIssuer.Issued issued) {
         Token token = issued.token();
         return new TokenCreated(
                 token.id(),

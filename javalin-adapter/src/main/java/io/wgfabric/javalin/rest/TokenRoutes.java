@@ -11,8 +11,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.TokenDesk;
-import io.wgfabric.core.TokenDesk.Wish;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.TokenIssuer.Wish;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -97,7 +97,7 @@ final class TokenRoutes {
         Actor actor = Answers.caller(ctx).actor();
         RequestId request = Answers.requestId(ctx);
         Wish wish = Answers.body(ctx, NewToken.class).wish();
-        TokenDesk desk = core.tokens();
+        TokenIssuer desk = core.tokens();
         ctx.header("Cache-Control", "no-store");
         answers.later(ctx, desk.issue(actor, request, wish), 201, TokenCreated::of);
     }

@@ -3,10 +3,10 @@ package io.wgfabric.javalin.server;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
-import io.wgfabric.core.CertificateDesk;
-import io.wgfabric.core.ClusterKeyring;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.manager.CertificateIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -78,7 +78,7 @@ final class CertificateKeeper {
             if (self.isEmpty() || !self.get().isActive()) {
                 return;
             }
-            X509Certificate fresh = CertificateDesk.issue(keyring, self.get(), shown.getPublicKey(), clock);
+            X509Certificate fresh = CertificateIssuer.issue(keyring, self.get(), shown.getPublicKey(), clock);
             if (credentials.authorities().generationOf(fresh) == 0) {
                 return;
             }

@@ -7,17 +7,17 @@ import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.Admission;
-import io.wgfabric.core.ClusterKeyring;
-import io.wgfabric.core.NetmapPublisher;
-import io.wgfabric.core.PresharedKeyDesk;
-import io.wgfabric.core.RefusalLedger;
-import io.wgfabric.core.ReplicatedFabric;
-import io.wgfabric.core.SealingDesk;
-import io.wgfabric.core.SigningDesk;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.Drift;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.presence.SteadyClock;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.javalin.rest.Core;
 import io.wgfabric.javalin.rest.OpenTrust;
 import io.wgfabric.javalin.rest.RestServer;
@@ -142,10 +142,10 @@ public final class FabricServer implements AutoCloseable {
                 fabric,
                 keyring,
                 new Admission(fabric, keyring, netmaps, refusals, sealing::keyOf, fabric.clock(), presence::isOffline),
-                new TokenDesk(fabric, keyring),
-                new SealingDesk(fabric, sealing::keyOf),
-                new SigningDesk(fabric, keyring, sealing::keyOf, fabric.clock()),
-                new PresharedKeyDesk(fabric, sealing::keyOf),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, sealing::keyOf),
+                new SigningKeyRotation(fabric, keyring, sealing::keyOf, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealing::keyOf),
                 netmaps,
                 refusals,
                 presence,
@@ -230,7 +230,7 @@ public final class FabricServer implements AutoCloseable {
     }
 
     /** Returns the source of its join tokens. */
-    public TokenDesk tokens() {
+    public TokenIssuer tokens() {
         return core.tokens();
     }
 

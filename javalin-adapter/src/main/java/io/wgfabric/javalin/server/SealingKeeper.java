@@ -3,9 +3,9 @@ package io.wgfabric.javalin.server;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.core.SealingDesk;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.manager.SealingKeyRotation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -72,7 +72,7 @@ final class SealingKeeper {
         }
         byte[] key = file.sealingKey();
         try {
-            if (!SealingDesk.opens(view, key)) {
+            if (!SealingKeyRotation.opens(view, key)) {
                 takeWrapped(view);
             }
             generation = newest;
@@ -82,13 +82,13 @@ final class SealingKeeper {
     }
 
     private void takeWrapped(FabricView view) throws IOException {
-        byte[] fresh = SealingDesk.unwrap(view, self, file.managerKey());
+        byte[] fresh = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (fresh == null) {
             throw new CryptoException("this is not the sealing key of this cluster, and the newest one was not given to"
                     + " this manager: restore the key file, or remove this manager and join again");
         }
         try {
-            if (!SealingDesk.opens(view, fresh)) {
+            if (!SealingKeyRotation.opens(view, fresh)) {
                 throw new CryptoException("the cluster's secrets are not sealed under the key that was given to this"
                         + " manager; rotate the sealing key again");
             }

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.server;
 import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.core.SourceLimit;
+import io.wgfabric.core.manager.SourceLimit;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

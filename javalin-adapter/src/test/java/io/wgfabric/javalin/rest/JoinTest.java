@@ -11,13 +11,13 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.RefusalLedger;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.Presence;
@@ -110,7 +110,7 @@ class JoinTest {
 
     @Test
     void sameRequestAgainIsTheSameNodeAndTakesNoSecondUse() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 5);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 5);
         JoinRequest request = request(token.text(), Role.PEER);
 
         JoinAnswer first = Json.mapper().readValue(join(request).body(), JoinAnswer.class);
@@ -122,7 +122,7 @@ class JoinTest {
 
     @Test
     void oneUseAdmitsOneOfManyThatRace() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
         ExecutorService clients = Executors.newFixedThreadPool(8);
         List<Future<Reply>> replies = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
@@ -144,7 +144,7 @@ class JoinTest {
     /** Somebody with a token that admits nobody must not push everything else out of the audit chain. */
     @Test
     void refusalsOfOneTokenBeyondThoseThatAreNamedAreCountedAndRepeatsStillAnswered() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
         KeyPair pair = Keys.generateP256();
         JoinRequest winner = LoneManager.request(token.text(), Role.PEER, null, pair);
         Reply admitted = join(winner);
@@ -184,7 +184,7 @@ class JoinTest {
                 .toList();
     }
 
-    private int used(TokenDesk.Issued token) {
+    private int used(TokenIssuer.Issued token) {
         return manager.core
                 .fabric()
                 .view()
@@ -239,7 +239,7 @@ class JoinTest {
 
     @Test
     void revokedTokenIsRefused() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
         manager.submit(new RevokeToken(token.token().id(), false));
 
         assertRefused("token-revoked", 403, request(token.text(), Role.PEER));
@@ -247,7 +247,7 @@ class JoinTest {
 
     @Test
     void usedUpTokenIsRefused() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
         assertEquals(200, join(request(token.text(), Role.PEER)).status());
 
         assertRefused("token-used-up", 403, request(token.text(), Role.PEER));

@@ -18,15 +18,7 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.Admission;
-import io.wgfabric.core.ClusterKeyring;
-import io.wgfabric.core.NetmapPublisher;
-import io.wgfabric.core.PresharedKeyDesk;
-import io.wgfabric.core.RefusalLedger;
-import io.wgfabric.core.ReplicatedFabric;
-import io.wgfabric.core.SealingDesk;
-import io.wgfabric.core.SigningDesk;
-import io.wgfabric.core.SourceLimit;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
@@ -37,8 +29,16 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.crypto.Tls;
 import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.presence.Drift;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -120,10 +120,10 @@ final class LoneManager implements AutoCloseable {
                 keyring,
                 new Admission(
                         fabric, keyring, netmaps, refusals, view -> Bytes.of(sealingKey), clock, presence::isOffline),
-                new TokenDesk(fabric, keyring),
-                new SealingDesk(fabric, view -> Bytes.of(sealingKey)),
-                new SigningDesk(fabric, keyring, view -> Bytes.of(sealingKey), clock),
-                new PresharedKeyDesk(fabric, view -> Bytes.of(sealingKey)),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
+                new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
+                new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
                 netmaps,
                 refusals,
                 presence,
@@ -232,12 +232,13 @@ final class LoneManager implements AutoCloseable {
     }
 
     /** Issues a token that is valid for an hour. */
-    TokenDesk.Issued token(Role role, int uses) {
+    TokenIssuer.Issued token(Role role, int uses) {
         return core.tokens()
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenDesk.Wish(role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
+                        new TokenIssuer.Wish(
+                                role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
                 .toCompletableFuture()
                 .join();
     }

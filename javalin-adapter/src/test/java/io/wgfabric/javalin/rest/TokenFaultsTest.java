@@ -13,7 +13,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
@@ -65,14 +65,14 @@ class TokenFaultsTest {
         return join(request(token));
     }
 
-    private Token now(TokenDesk.Issued token) {
+    private Token now(TokenIssuer.Issued token) {
         return view().token(token.token().id()).orElseThrow();
     }
 
     // Netmaker: uses left counted as valid although expired.
     @Test
     void expiredTokenWithUsesLeftIsRefused() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 100);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 100);
         assertEquals(200, join(token.text()).status());
         manager.clock.advance(Duration.ofHours(2));
 
@@ -83,7 +83,7 @@ class TokenFaultsTest {
     // headscale #158: deleting the node revived its key.
     @Test
     void removingTheNodeDoesNotReviveItsToken() throws Exception {
-        TokenDesk.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
         JoinRequest first = request(token.text());
         NodeId node = Json.mapper()
                 .readValue(join(first).body(), JoinAnswer.class)
@@ -102,12 +102,12 @@ class TokenFaultsTest {
     void useThatIsTakenHasItsFullEffectAndRefusedJoinTakesNone() throws Exception {
         Address address = Address.parse("10.0.3.3");
         TreeSet<String> tags = new TreeSet<>(List.of("core", "eu"));
-        TokenDesk.Issued token = manager.core
+        TokenIssuer.Issued token = manager.core
                 .tokens()
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), 1, tags, address, false))
+                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 1, tags, address, false))
                 .toCompletableFuture()
                 .join();
         manager.join("taken");

@@ -14,8 +14,8 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.SealingDesk;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.javalin.cli.FabricCommand;
 import java.io.IOException;
@@ -92,7 +92,7 @@ class SealingKeyTest {
 
     /** Returns whether the key in a manager's file opens all secrets as they are sealed now. */
     private boolean isCurrent(String name, FabricServer server) throws IOException {
-        return SealingDesk.opens(view(server), keyOf(name));
+        return SealingKeyRotation.opens(view(server), keyOf(name));
     }
 
     @Test
@@ -133,11 +133,11 @@ class SealingKeyTest {
 
         assertEquals(2, view(first).sealing().generation());
         assertEquals(3, view(first).sealing().wrapped().size());
-        assertFalse(SealingDesk.opens(view(first), before));
+        assertFalse(SealingKeyRotation.opens(view(first), before));
         await().until(() -> isCurrent("m1", first) && isCurrent("m2", first));
         // The removed manager still has its old file, but nothing in it opens a copy of the state.
         SealingKeyFile old = SealingKeyFile.open(keyFile("m4"), Passphrase.NONE);
-        assertFalse(SealingDesk.opens(view(first), old.sealingKey()));
+        assertFalse(SealingKeyRotation.opens(view(first), old.sealingKey()));
         assertFalse(view(first).sealing().wrapped().values().stream().anyMatch(wrapped -> opens(old, wrapped)));
 
         FabricServer back = cluster.run("m3");
@@ -269,7 +269,7 @@ class SealingKeyTest {
         for (String name : List.of("m1", "m2")) {
             Passphrase passphrase =
                     with(name.equals("m1") ? "correct horse" : "battery staple").passphrase();
-            await().until(() -> SealingDesk.opens(
+            await().until(() -> SealingKeyRotation.opens(
                     view(first), SealingKeyFile.open(keyFile(name), passphrase).sealingKey()));
             opened = SealingKeyFile.open(keyFile(name), passphrase).sealingKey();
         }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.core.SealingDesk;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.manager.SealingKeyRotation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class SecretsOnDiskTest {
 
             Access.folder(cluster.data("m1")).call("POST", "/v1/sealing-key/rotate", null, Void.class);
             for (String name : List.of("m1", "m2")) {
-                await().until(() -> SealingDesk.opens(first.fabric().view(), key(cluster, name)));
+                await().until(() -> SealingKeyRotation.opens(first.fabric().view(), key(cluster, name)));
             }
             collect(cluster, first, "second ");
             Set<String> expected = Set.of("m1/sealing.key: second sealing key", "m2/sealing.key: second sealing key");

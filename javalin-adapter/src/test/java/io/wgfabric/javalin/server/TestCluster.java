@@ -5,7 +5,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -163,7 +163,8 @@ public final class TestCluster implements AutoCloseable {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenDesk.Wish(role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
+                        new TokenIssuer.Wish(
+                                role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
                 .toCompletableFuture()
                 .join()
                 .text();

@@ -13,7 +13,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.wire.JoinRequest;
@@ -67,7 +67,7 @@ public final class JoinMember {
                     .issue(
                             actor,
                             new RequestId("bench-token"),
-                            new TokenDesk.Wish(Role.PEER, Duration.ofHours(6), 0, new TreeSet<>(), null, false))
+                            new TokenIssuer.Wish(Role.PEER, Duration.ofHours(6), 0, new TreeSet<>(), null, false))
                     .toCompletableFuture()
                     .join()
                     .text();

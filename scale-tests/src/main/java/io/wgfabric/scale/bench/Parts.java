@@ -21,7 +21,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenDesk;
+import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.JoinTokens;
@@ -126,7 +126,7 @@ public class Parts {
                         .issue(
                                 ACTOR,
                                 new RequestId("parts"),
-                                new TokenDesk.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
+                                new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
                         .toCompletableFuture()
                         .join()
                         .text());

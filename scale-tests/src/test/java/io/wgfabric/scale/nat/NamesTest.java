@@ -25,6 +25,10 @@ final class NamesTest extends LabTest<NamesLab> {
     }
 
     private void findAll() {
-        assertTrue(lab().getent() & lab().dig() & lab().java() & lab().curl(), () -> lab().table().toString());
+        boolean all = lab().getent();
+        all &= lab().dig();
+        all &= lab().java();
+        all &= lab().curl();
+        assertTrue(all, () -> lab().table().toString());
     }
 }

@@ -76,7 +76,8 @@ public final class NamesLab extends StoryLab {
                     .append(manager.host().address())
                     .append(':')
                     .append(REST)
-                    .append("/v1/dns/records\"\ninsecure\nsilent\nfail\noutput = /dev/null\nheader = \"Authorization: Bearer ")
+                    .append(
+                            "/v1/dns/records\"\ninsecure\nsilent\nfail\noutput = /dev/null\nheader = \"Authorization: Bearer ")
                     .append(credential(manager))
                     .append("\"\nheader = \"Content-Type: application/json\"\ndata = \"{\\\"name\\\":\\\"")
                     .append(name)
@@ -108,20 +109,28 @@ public final class NamesLab extends StoryLab {
 
     /** Looks for all names by the C library, as nearly all programs do. */
     public boolean getent() {
-        return row("getent", all(), Stream.concat(Stream.of("getent", "ahostsv4"), all().stream()).toList());
+        return row(
+                "getent",
+                all(),
+                Stream.concat(Stream.of("getent", "ahostsv4"), all().stream()).toList());
     }
 
     /** Looks for all names by DNS. */
     public boolean dig() {
-        List<String> whole = all().stream().map(name -> name + ".fabric.internal").toList();
-        return row("dig", all(), Stream.concat(Stream.of("dig", "+short", "A"), whole.stream()).toList());
+        List<String> whole =
+                all().stream().map(name -> name + ".fabric.internal").toList();
+        return row(
+                "dig",
+                all(),
+                Stream.concat(Stream.of("dig", "+short", "A"), whole.stream()).toList());
     }
 
     /** Looks for all names by Java's own class, in one program. */
     public boolean java() {
         String classPath = System.getProperty("java.class.path");
         List<String> command = List.of("java", "-cp", classPath, Lookups.class.getName());
-        return row("Java", all(), Stream.concat(command.stream(), all().stream()).toList());
+        return row(
+                "Java", all(), Stream.concat(command.stream(), all().stream()).toList());
     }
 
     /** Connects to a name, at a port where nobody listens. */
@@ -140,7 +149,8 @@ public final class NamesLab extends StoryLab {
         Shell.Result result = peer.host().run(LIMIT, Map.of(), command);
         Duration took = Times.since(start);
         String expected = StoryFabric.overlay(other, true).toString();
-        long found = result.out().lines().filter(line -> line.startsWith(expected)).count();
+        long found =
+                result.out().lines().filter(line -> line.startsWith(expected)).count();
         // The C library gives each address once for each type of socket.
         return row(program, names.size(), program.equals("getent") ? found / 3 : found, took);
     }

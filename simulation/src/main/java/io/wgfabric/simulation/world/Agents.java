@@ -2,8 +2,8 @@ package io.wgfabric.simulation.world;
 
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.core.StateView;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.State;
 import java.util.ArrayList;
 import java.util.HashMap;

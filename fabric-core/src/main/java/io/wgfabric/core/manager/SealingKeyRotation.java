@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
@@ -14,6 +14,7 @@ import io.wgfabric.api.Sealing;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -24,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * Rotates the sealing key: makes a random key, seals all secrets again under it, and gives it to each active manager
  * alone. A manager that was removed before knows no key that opens what is sealed from then on. Thread-safe.
  */
-public final class SealingDesk {
+public final class SealingKeyRotation {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
     /** @param sealingKey gives the key that opens the secrets of a view */
-    public SealingDesk(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
+    public SealingKeyRotation(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Cluster;
@@ -203,7 +203,8 @@ public final class ReplicatedFabric implements Fabric {
      *
      * @param command makes the command from the newest view, if the request was not answered already
      */
-    CompletionStage<Outcome> submitOrRecall(Actor actor, RequestId request, Function<FabricView, Command> command) {
+    public CompletionStage<Outcome> submitOrRecall(
+            Actor actor, RequestId request, Function<FabricView, Command> command) {
         return answered(actor, request)
                 .thenCompose(known -> known.isPresent()
                         ? CompletableFuture.completedFuture(known.get())
@@ -215,7 +216,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /** Returns the refusal of a request whose id is known from a request of another kind. */
-    static RejectedException reused() {
+    public static RejectedException reused() {
         return new RejectedException(
                 new Rejection(Reason.REQUEST_ID_REUSED, "this request id was used for another request; use a new one"));
     }

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -24,6 +24,7 @@ import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -12,6 +12,7 @@ import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import java.lang.reflect.Proxy;
 import java.time.InstantSource;

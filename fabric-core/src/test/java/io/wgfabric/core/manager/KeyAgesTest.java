@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +13,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.replica;
 
 import io.wgfabric.api.FabricView;
 import io.wgfabric.core.codec.Codec;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
@@ -19,6 +19,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.SigningRules;
 import java.security.KeyPair;
 import java.security.PublicKey;
@@ -33,14 +34,14 @@ import java.util.function.Function;
  * Nodes learn nothing of another key for configurations: it has a certificate of the authority that they trust. Another
  * authority is named in the configurations. Thread-safe.
  */
-public final class SigningDesk {
+public final class SigningKeyRotation {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
 
     /** @param sealingKey gives the key that opens the secrets of a view */
-    public SigningDesk(
+    public SigningKeyRotation(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             Function<FabricView, Bytes> sealingKey,

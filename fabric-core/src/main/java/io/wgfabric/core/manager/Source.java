@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 /** The source of a request, as limits and counts take it. */
 public final class Source {

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.AddressUse;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Cluster;
@@ -59,17 +59,17 @@ public final class Conductor {
     /**
      * The time that all nodes must have been settled before a plane is given a new key: packets under way still arrive.
      */
-    static final Duration LINGER = Duration.ofMillis(500);
+    public static final Duration LINGER = Duration.ofMillis(500);
 
     /** The longest time for a phase: a node that cannot do its part must not keep the others from theirs. */
-    static final Duration PHASE_LIMIT = Duration.ofMinutes(4);
+    public static final Duration PHASE_LIMIT = Duration.ofMinutes(4);
 
     /**
      * The time that a node must have been silent before a rotation goes on without it. It is longer than it takes to
      * call a node offline: heartbeats may be late, or reach no manager, while its tunnels carry packets, and whoever
      * still talks to the old key when that goes loses them.
      */
-    static final Duration LEFT_BEHIND_AFTER = Duration.ofMinutes(1);
+    public static final Duration LEFT_BEHIND_AFTER = Duration.ofMinutes(1);
 
     /** The time that a new signing key is known before it signs: managers that are in touch hear of it in far less. */
     static final Duration KEY_KNOWN = Duration.ofSeconds(5);

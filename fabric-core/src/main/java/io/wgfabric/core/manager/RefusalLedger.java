@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.RecordRefusal;
@@ -80,12 +80,12 @@ public final class RefusalLedger {
     }
 
     /** Whether the next refusal of a genuine token still has an entry of its own. */
-    synchronized boolean isNamed(TokenId token) {
+    public synchronized boolean isNamed(TokenId token) {
         return named.getOrDefault(token, 0) < NAMED_OF_TOKEN;
     }
 
     /** Counts a refusal of a token by the machine. */
-    synchronized void named(TokenId token) {
+    public synchronized void named(TokenId token) {
         named.merge(token, 1, Integer::sum);
     }
 

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
@@ -16,6 +16,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.PresharedKeyDerivation;
 import io.wgfabric.core.crypto.PresharedKeyDerivation.End;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.PresharedKeyRules;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyAnswer.Given;
@@ -30,12 +31,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Switches pre-shared keys on and off, and gives nodes those of their pairs. Thread-safe. */
-public final class PresharedKeyDesk {
+public final class PresharedKeyIssuer {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
     /** @param sealingKey gives the key that opens the secrets of a view */
-    public PresharedKeyDesk(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
+    public PresharedKeyIssuer(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }

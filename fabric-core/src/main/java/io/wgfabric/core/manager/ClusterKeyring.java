@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
@@ -20,6 +20,7 @@ import io.wgfabric.core.crypto.Pin;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.replica.Replay;
 import io.wgfabric.core.state.SigningRules;
 import io.wgfabric.core.state.State;
 import java.lang.System.Logger;

@@ -13,6 +13,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.JoinToken;
+import io.wgfabric.core.manager.ClusterKeyring;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Issues join tokens to operators and applications. Thread-safe. */
-public final class TokenDesk {
+public final class TokenIssuer {
 
     /**
      * A wish for a token says what the token shall admit.
@@ -67,7 +68,7 @@ public final class TokenDesk {
     private final Fabric fabric;
     private final ClusterKeyring keyring;
 
-    public TokenDesk(Fabric fabric, ClusterKeyring keyring) {
+    public TokenIssuer(Fabric fabric, ClusterKeyring keyring) {
         this.fabric = fabric;
         this.keyring = keyring;
     }

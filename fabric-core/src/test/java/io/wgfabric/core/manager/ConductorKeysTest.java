@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -12,6 +12,7 @@ import io.wgfabric.api.SigningKeys;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Levels;
 import java.time.Duration;

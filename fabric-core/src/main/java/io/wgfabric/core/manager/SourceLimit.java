@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;

@@ -1,4 +1,4 @@
-package io.wgfabric.core;
+package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Node;
@@ -19,11 +19,11 @@ import java.time.InstantSource;
  * Issues members the certificates that follow those of their join: for the same key, so nothing of the state changes,
  * and any manager issues them without asking the others. Thread-safe.
  */
-public final class CertificateDesk {
+public final class CertificateIssuer {
     private final ClusterKeyring keyring;
     private final InstantSource clock;
 
-    public CertificateDesk(ClusterKeyring keyring, InstantSource clock) {
+    public CertificateIssuer(ClusterKeyring keyring, InstantSource clock) {
         this.keyring = keyring;
         this.clock = clock;
     }
