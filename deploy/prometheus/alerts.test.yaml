@@ -147,6 +147,22 @@ tests:
       - eval_time: 9m
         alertname: FabricNodesOffline
         exp_alerts: []
+  - name: 'FabricNodesOpen'
+    interval: 1m
+    input_series:
+      - series: 'fabric_nodes_open{instance="m1",job="fabric"}'
+        values: '0 2x6 0x6'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricNodesOpen
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: warning}
+            exp_annotations:
+              summary: '2 nodes let in more than the access policy opens'
+              runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
+      - eval_time: 9m
+        alertname: FabricNodesOpen
+        exp_alerts: []
   - name: 'FabricConfigurationRefused'
     interval: 1m
     input_series:

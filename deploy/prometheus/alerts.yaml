@@ -84,6 +84,14 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the nodes are offline'
           runbook: 'docs/RUNBOOK.md#alert-nodes-are-offline'
 
+      - alert: FabricNodesOpen
+        expr: max by (job) (fabric_nodes_open) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} nodes let in more than the access policy opens'
+          runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
+
       - alert: FabricConfigurationRefused
         expr: increase(fabric_configuration_refusals_total[10m]) > 0
         labels: {severity: critical}

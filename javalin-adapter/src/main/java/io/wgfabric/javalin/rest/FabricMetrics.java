@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.LogStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,6 +104,10 @@ final class FabricMetrics implements AutoCloseable {
             Instant agreed = c.fabric().clock().agreed().orElse(null);
             return TimeRow.seconds(TimeRow.ahead(c.fabric().view(), agreed));
         });
+        gauge(
+                "fabric.nodes.open",
+                "Nodes that let in more than the access policy opens",
+                c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty() ? 0 : open(c));
         gauge("fabric.raft.term", "The current term", c -> log(c).term());
         gauge("fabric.raft.leader", "1 on the leader", c -> log(c).isLeader() ? 1 : 0);
         gauge("fabric.raft.leader.known", "1 while this manager knows a leader", c -> log(c).leader() == null ? 0 : 1);
@@ -149,6 +154,13 @@ final class FabricMetrics implements AutoCloseable {
 
     private void gauge(String name, String description, ToDoubleFunction<Core> value) {
         Gauge.builder(name, core, value).description(description).register(registry);
+    }
+
+    private static long open(Core core) {
+        return core.fabric().view().nodes().stream()
+                .flatMap(node -> core.presence().last(node.id()).stream())
+                .filter(sighting -> sighting.heartbeat().open() != null)
+                .count();
     }
 
     private static LogStatus log(Core core) {

@@ -42,6 +42,7 @@ class PolicyRoutesTest {
             manager.submit(new Command.SetPolicy(new AccessPolicy(
                     null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)), null)));
             assertTrue(unfiltered(admin).contains("nft is missing"), unfiltered(admin));
+            assertTrue(MetricsTest.scrape(manager).contains("fabric_nodes_open 1.0"));
             Reply explained = admin.ask("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22");
             assertTrue(explained.body().contains("lets in everything: nft is missing"), explained.body());
         }
