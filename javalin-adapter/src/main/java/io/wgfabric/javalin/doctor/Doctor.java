@@ -204,6 +204,7 @@ public final class Doctor {
         }
         found.addAll(ManagerChecks.time(sights));
         found.addAll(ManagerChecks.state(sights));
+        found.addAll(ManagerChecks.versions(sights));
         NodeStore node = place.node();
         if (node == null) {
             return;

@@ -164,6 +164,25 @@ final class ManagerChecks {
         return found;
     }
 
+    /** Says which managers have other software than the rest, since an upgrade that stops half-way is forgotten. */
+    static List<Finding> versions(List<Sight> sights) {
+        SortedMap<String, List<String>> byVersion = sights.stream()
+                .filter(sight -> sight.status() != null)
+                .collect(Collectors.groupingBy(
+                        ManagerChecks::version, TreeMap::new, Collectors.mapping(Sight::name, Collectors.toList())));
+        if (byVersion.size() < 2) {
+            return List.of();
+        }
+        String each = byVersion.entrySet().stream()
+                .map(same -> String.join(", ", same.getValue()) + " on " + same.getKey())
+                .collect(Collectors.joining("; "));
+        return List.of(warning("version", "the managers run different versions: " + each, "finish the upgrade"));
+    }
+
+    private static String version(Sight sight) {
+        return sight.status() == null ? "" : sight.status().path("version").asString("");
+    }
+
     private static String text(Duration apart) {
         long seconds = apart.toSeconds();
         return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";

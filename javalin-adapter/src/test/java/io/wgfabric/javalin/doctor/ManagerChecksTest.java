@@ -76,6 +76,22 @@ class ManagerChecksTest {
                         .line());
     }
 
+    private static Sight versioned(String name, String version) {
+        String status = "{\"manager\":{\"name\":\"" + name + "\"},\"version\":\"" + version + "\"}";
+        return new Sight(name + ":7443", Duration.ZERO, Json.mapper().readTree(status), null);
+    }
+
+    @Test
+    void anUpgradeThatStoppedHalfWayIsSeen() {
+        assertEquals(List.of(), ManagerChecks.versions(List.of(versioned("m1", "0.1.0"), versioned("m2", "0.1.0"))));
+        assertEquals(
+                "the managers run different versions: m2 on 0.1.0; m1, m3 on 0.2.0: finish the upgrade",
+                ManagerChecks.versions(
+                                List.of(versioned("m1", "0.2.0"), versioned("m2", "0.1.0"), versioned("m3", "0.2.0")))
+                        .get(0)
+                        .line());
+    }
+
     @Test
     void oneRevisionWithTwoDigestsFails() {
         List<Finding> found = ManagerChecks.state(
