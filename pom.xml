@@ -37,7 +37,7 @@
     <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
     <fabric.test.java/>
     <!-- The number of processes that run test classes at once. -->
-    <fabric.test.forks>3</fabric.test.forks>
+    <fabric.test.forks>4</fabric.test.forks>
     <!-- Set by the coverage agent; empty where it does not run. -->
     <jacoco.argLine/>
 
@@ -426,6 +426,9 @@
         <version>0.8.15</version>
         <configuration>
           <propertyName>jacoco.argLine</propertyName>
+          <includes>
+            <include>io/wgfabric/**</include>
+          </includes>
         </configuration>
         <executions>
           <execution>

@@ -9,13 +9,12 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import java.time.Duration;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -36,8 +35,7 @@ final class Shop {
 
     /** The join token for the tills of an order; the same one if it is asked for again. */
     String sell(String order, int tills) {
-        TokenIssuer.Wish wish =
-                new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), tills, new TreeSet<>(), null, false);
+        NewToken wish = NewToken.of(Role.PEER, Duration.ofHours(1), tills);
         return await(fabric.tokens().issue(SHOP, new RequestId("order-" + order), wish))
                 .text();
     }

@@ -242,7 +242,7 @@ public final class ControlClient {
             return answer.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return Records.read(response.body(), answer);
+            return Records.readAnswer(response.body(), answer);
         } catch (JacksonException e) {
             throw new ControlException(
                     response.status(), "unreadable", "manager " + manager + " gave an answer that cannot be read", e);

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.api.PublicKey;
+import io.wgfabric.core.wire.Version;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,7 @@ final class Metrics {
         boolean quarantined = hearing.isQuarantined();
         ActualNetwork actual = interfaces.get();
         return new NodeMetrics(
-                Reporting.VERSION,
+                Version.text(),
                 backend,
                 quarantined,
                 quarantined ? Vitals.NONE : progress.vitals(),

@@ -1,6 +1,9 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.nat.Stun;
+import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.PublicKey;
@@ -11,12 +14,17 @@ import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.Version;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -62,7 +70,8 @@ final class Reporting {
     /** The time without an answer of any manager after which that is logged. */
     private static final Duration ALONE = Duration.ofSeconds(30);
 
-    static final String VERSION = "0.1.0";
+    /** A node that no manager's WireGuard sees asks by STUN at one heartbeat in this many. */
+    private static final int STUN_TURN = 12;
 
     private final NodeStore.Identity identity;
     private final String backend;
@@ -104,6 +113,9 @@ final class Reporting {
     private boolean ofPairs = true;
 
     private @Nullable Reminder reminder;
+    /** Whether the WireGuard of any manager has seen this node. */
+    private boolean sighted;
+
     private boolean saidAlone;
     private int beats;
     private boolean again;
@@ -190,15 +202,12 @@ final class Reporting {
         }
     }
 
-    /** The report of a node's new key. */
-    record NewKey(Plane plane, PublicKey key) {}
-
     private void tellKey(Plane plane, PublicKey key) {
         try {
             client.call(
                     "POST",
                     "/v1/nodes/" + identity.node() + "/keys",
-                    new NewKey(plane, key),
+                    new Bodies.NewKey(plane, key),
                     Void.class,
                     UUID.randomUUID().toString());
         } catch (ControlException e) {
@@ -271,7 +280,7 @@ final class Reporting {
                 now.applied().epoch(),
                 now.applied().revision(),
                 now.settled().epoch() == now.applied().epoch() ? now.settled().revision() : Revision.ZERO,
-                VERSION,
+                Version.text(),
                 backend,
                 now.vitals().livePeers(),
                 now.vitals().traffic(),
@@ -295,9 +304,6 @@ final class Reporting {
         }
     }
 
-    /** The report of a node's new endpoints. */
-    record NewReach(NodeEndpoints endpoints) {}
-
     /** Reports the endpoints of a peer if they have changed; a manager's own process reports those of a manager. */
     private void reportReach() throws IOException {
         Netmap.Member self = hearing.self();
@@ -306,11 +312,18 @@ final class Reporting {
         }
         List<Address> own = Reach.addresses(identity.advertise(), client.managers());
         whereabouts.retain(client.managers());
+        if (!sighted && beats % STUN_TURN == 0) {
+            askStun(client.managers().get(0));
+        }
         whereabouts.another(client.managers(), own).ifPresent(this::askAnother);
         Optional<NodeEndpoints> news = whereabouts.news(own, identity.advertise() == null, self.endpoints());
         if (news.isPresent()) {
             try {
-                client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", new NewReach(news.get()), Void.class);
+                client.call(
+                        "PUT",
+                        "/v1/nodes/" + identity.node() + "/reach",
+                        new Bodies.Reach(news.get(), null),
+                        Void.class);
             } catch (ControlException e) {
                 // This happens, for instance, while some managers cannot read it yet.
                 boolean twice = e.is(ProblemType.NODE_IN_TWO_PLACES);
@@ -349,8 +362,24 @@ final class Reporting {
     /** Takes in the answer to a heartbeat. Managers of the first release give an empty one. */
     private void hear(String manager, String answer) {
         if (!answer.isBlank()) {
-            whereabouts.seen(
-                    manager, Records.read(answer, HeartbeatAnswer.class).seen());
+            Endpoint seen = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class)
+                    .seen();
+            sighted |= seen != null;
+            whereabouts.seen(manager, seen);
+        }
+    }
+
+    /**
+     * Asks a manager without a tunnel whether this node is behind a NAT, so that it reaches out to the others. WireGuard
+     * has its port to itself; most NATs keep a port's number, so the answer is taken with that one.
+     */
+    private void askStun(String manager) {
+        InetSocketAddress server = new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), Stun.PORT);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            StunClient.ask(socket, server, SOON)
+                    .ifPresent(seen -> whereabouts.seen(manager, new Endpoint(seen.address(), identity.mainPort())));
+        } catch (IOException | IllegalArgumentException e) {
+            LOGGER.log(Level.DEBUG, "not asked by STUN: {0}", e.getMessage());
         }
     }
 }

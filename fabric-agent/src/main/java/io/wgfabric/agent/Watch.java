@@ -183,7 +183,7 @@ final class Watch implements AutoCloseable {
         }
         Line line;
         try {
-            line = Records.read(text, Line.class);
+            line = Records.readAnswer(text.getBytes(StandardCharsets.UTF_8), Line.class);
         } catch (JacksonException e) {
             throw new IOException("a manager sent a line that cannot be read", e);
         }

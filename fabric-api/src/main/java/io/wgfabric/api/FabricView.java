@@ -26,11 +26,11 @@ public interface FabricView {
     /** Returns all nodes in the order of their ids. */
     Collection<Node> nodes();
 
-    /** Returns the nodes that are managers; costs nothing for the other nodes, like {@link #carriers}. */
+    /** Returns the nodes that are managers; costs nothing for the other nodes, like {@link #routers}. */
     Collection<Node> managers();
 
-    /** Returns the nodes that others need for more than their own packets ({@link Node#isCarrier}). */
-    Collection<Node> carriers();
+    /** Returns the nodes that others need for more than their own packets ({@link Node#isRouter}). */
+    Collection<Node> routers();
 
     Optional<Node> node(NodeId id);
 

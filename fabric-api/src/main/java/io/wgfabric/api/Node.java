@@ -6,83 +6,66 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A member of the fabric as the replicated state has it; whether it is online is not decided here.
- *
- * @param addresses its overlay addresses, one of each family that the cluster had a pool of when it joined
- * @param token the token it joined with; null for the first manager
- * @param rotation the rotation of its keys that is under way
- * @param stateCause the reason why it is in its state, for people
- * @param stateUntil the time when its quarantine ends by itself; null for never
- * @param stateBy the actor that put it into its state; null if that was before the state kept it
- * @param grace how long it may be away if it is ephemeral; null for {@link Limits#EPHEMERAL_GRACE}
- * @param routing its part in forwarding the packets of others; null, as first written, for {@link Routing#NONE}
- * @param keysSince the time when the others heard of its newest keys; null if it has had them since it joined
- */
+/** A member of the fabric as the replicated state has it; whether it is online is not decided here. */
 public record Node(
         NodeId id,
         NodeName name,
-        Role role,
-        State state,
-        List<Address> addresses,
-        NodeKeys keys,
-        NodeEndpoints endpoints,
-        @Nullable ManagerServices services,
         SortedSet<String> tags,
-        boolean ephemeral,
-        @Nullable TokenId token,
-        @Nullable Rotation rotation,
-        Instant joined,
-        Instant stateSince,
-        String stateCause,
-        @Nullable Instant stateUntil,
-        @Nullable Actor stateBy,
-        @Nullable Duration grace,
-        @Nullable Routing routing,
-        @Nullable Instant keysSince) {
+        Origin origin,
+        Standing standing,
+        Keying keying,
+        Reach reach) {
 
-    /** Creates a node that forwards nothing and has the keys that it joined with. */
-    public Node(
-            NodeId id,
-            NodeName name,
+    /**
+     * The facts that its join has decided for good.
+     *
+     * @param addresses its overlay addresses, one of each family that the cluster had a pool of
+     * @param token the token it joined with; null for the first manager
+     * @param grace how long it may be away if it is ephemeral; null for {@link Limits#EPHEMERAL_GRACE}
+     */
+    public record Origin(
             Role role,
-            State state,
             List<Address> addresses,
+            @Nullable TokenId token,
+            Instant joined,
+            boolean ephemeral,
+            @Nullable Duration grace) {}
+
+    /**
+     * Its state, and how it came there.
+     *
+     * @param cause the reason, for people
+     * @param until the time when its quarantine ends by itself; null for never
+     * @param by the actor that put it there; null if that was before the state kept it
+     */
+    public record Standing(
+            State state,
+            Instant since,
+            String cause,
+            @Nullable Instant until,
+            @Nullable Actor by) {}
+
+    /**
+     * Its WireGuard keys.
+     *
+     * @param since the time when the others heard of them; null if it has had them since it joined
+     * @param rotation the rotation that is under way
+     */
+    public record Keying(
             NodeKeys keys,
+            @Nullable Instant since,
+            @Nullable Rotation rotation) {}
+
+    /**
+     * The places at which it is reached, and those which are reached through it.
+     *
+     * @param services null for a peer
+     * @param routing null for {@link Routing#NONE}
+     */
+    public record Reach(
             NodeEndpoints endpoints,
             @Nullable ManagerServices services,
-            SortedSet<String> tags,
-            boolean ephemeral,
-            @Nullable TokenId token,
-            @Nullable Rotation rotation,
-            Instant joined,
-            Instant stateSince,
-            String stateCause,
-            @Nullable Instant stateUntil,
-            @Nullable Actor stateBy,
-            @Nullable Duration grace) {
-        this(
-                id,
-                name,
-                role,
-                state,
-                addresses,
-                keys,
-                endpoints,
-                services,
-                tags,
-                ephemeral,
-                token,
-                rotation,
-                joined,
-                stateSince,
-                stateCause,
-                stateUntil,
-                stateBy,
-                grace,
-                null,
-                null);
-    }
+            @Nullable Routing routing) {}
 
     public enum State {
         ACTIVE,
@@ -93,29 +76,29 @@ public record Node(
     }
 
     public boolean isActive() {
-        return state == State.ACTIVE;
+        return standing.state == State.ACTIVE;
     }
 
     public boolean isManager() {
-        return role == Role.MGMT;
+        return origin.role == Role.MGMT;
     }
 
     public boolean isPending() {
-        return state == State.PENDING;
+        return standing.state == State.PENDING;
     }
 
     public boolean isQuarantined() {
-        return state == State.QUARANTINED;
+        return standing.state == State.QUARANTINED;
     }
 
     /** Returns how long it may be away before it is removed, if it is ephemeral. */
     public Duration graceOrDefault() {
-        return grace == null ? Limits.EPHEMERAL_GRACE : grace;
+        return origin.grace == null ? Limits.EPHEMERAL_GRACE : origin.grace;
     }
 
     /** Returns what it does for the packets of others. */
     public Routing routes() {
-        return routing == null ? Routing.NONE : routing;
+        return reach.routing == null ? Routing.NONE : reach.routing;
     }
 
     /**
@@ -123,48 +106,86 @@ public record Node(
      */
     public boolean isHub() {
         Boolean told = routes().hub();
-        return !endpoints.addresses().isEmpty() && (told == null ? isManager() : told);
+        return !reach.endpoints.addresses().isEmpty() && (told == null ? isManager() : told);
     }
 
     /** Whether others need it for more than its own packets: as a manager, a hub, or the way to a network behind it. */
-    public boolean isCarrier() {
+    public boolean isRouter() {
         return isManager() || isHub() || !routes().approved().isEmpty();
     }
 
     /** Returns the time from which the age of its keys is counted. */
     public Instant keysFrom() {
-        return keysSince == null ? joined : keysSince;
+        return keying.since == null ? origin.joined : keying.since;
+    }
+
+    public Role role() {
+        return origin.role;
+    }
+
+    public List<Address> addresses() {
+        return origin.addresses;
+    }
+
+    public @Nullable TokenId token() {
+        return origin.token;
+    }
+
+    public Instant joined() {
+        return origin.joined;
+    }
+
+    public boolean ephemeral() {
+        return origin.ephemeral;
+    }
+
+    public State state() {
+        return standing.state;
+    }
+
+    public NodeKeys keys() {
+        return keying.keys;
+    }
+
+    public @Nullable Rotation rotation() {
+        return keying.rotation;
+    }
+
+    public NodeEndpoints endpoints() {
+        return reach.endpoints;
+    }
+
+    public @Nullable ManagerServices services() {
+        return reach.services;
     }
 
     /** @param until the time when the state ends by itself; null if it does not */
-    public Node withState(State newState, Instant at, String cause, @Nullable Instant until, Actor by) {
-        return new Node(
-                id, name, role, newState, addresses, keys, endpoints, services, tags, ephemeral, token, rotation,
-                joined, at, cause, until, by, grace, routing, keysSince);
+    public Node withState(State state, Instant at, String cause, @Nullable Instant until, Actor by) {
+        return new Node(id, name, tags, origin, new Standing(state, at, cause, until, by), keying, reach);
     }
 
     public Node withName(NodeName newName) {
-        return with(newName, tags, keys, endpoints, services, rotation, routing, keysSince);
+        return new Node(id, newName, tags, origin, standing, keying, reach);
     }
 
     public Node withTags(SortedSet<String> newTags) {
-        return with(name, newTags, keys, endpoints, services, rotation, routing, keysSince);
+        return new Node(id, name, newTags, origin, standing, keying, reach);
     }
 
-    public Node withRotation(@Nullable Rotation newRotation) {
-        return with(name, tags, keys, endpoints, services, newRotation, routing, keysSince);
+    public Node withRotation(@Nullable Rotation rotation) {
+        return new Node(id, name, tags, origin, standing, new Keying(keys(), keying.since, rotation), reach);
     }
 
-    public Node withKeys(NodeKeys newKeys, @Nullable Instant at) {
-        return with(name, tags, newKeys, endpoints, services, rotation, routing, at);
+    public Node withKeys(NodeKeys keys, @Nullable Instant at) {
+        return new Node(id, name, tags, origin, standing, new Keying(keys, at, rotation()), reach);
     }
 
-    public Node withReach(NodeEndpoints newEndpoints, @Nullable ManagerServices newServices) {
-        return with(name, tags, keys, newEndpoints, newServices, rotation, routing, keysSince);
+    public Node withReach(NodeEndpoints endpoints, @Nullable ManagerServices services) {
+        return new Node(id, name, tags, origin, standing, keying, new Reach(endpoints, services, reach.routing));
     }
 
-    public Node withRouting(Routing newRouting) {
-        return with(name, tags, keys, endpoints, services, rotation, newRouting, keysSince);
+    public Node withRouting(Routing routing) {
+        return new Node(id, name, tags, origin, standing, keying, new Reach(endpoints(), services(), routing));
     }
 
     /**
@@ -172,64 +193,22 @@ public record Node(
      * was to last.
      */
     public Node begunBy(Instant now) {
-        Instant until = stateUntil == null || !stateSince.isAfter(now)
-                ? stateUntil
-                : now.plus(Duration.between(stateSince, stateUntil));
-        Rotation turn = rotation == null || !rotation.began().isAfter(now)
-                ? rotation
-                : new Rotation(rotation.phase(), now, rotation.since());
+        Instant until = standing.until == null ? null : now.plus(Duration.between(standing.since, standing.until));
+        Rotation turn = rotation();
         return new Node(
                 id,
                 name,
-                role,
-                state,
-                addresses,
-                keys,
-                endpoints,
-                services,
                 tags,
-                ephemeral,
-                token,
-                turn,
-                joined.isAfter(now) ? now : joined,
-                stateSince.isAfter(now) ? now : stateSince,
-                stateCause,
-                until,
-                stateBy,
-                grace,
-                routing,
-                keysSince != null && keysSince.isAfter(now) ? now : keysSince);
-    }
-
-    private Node with(
-            NodeName newName,
-            SortedSet<String> newTags,
-            NodeKeys newKeys,
-            NodeEndpoints newEndpoints,
-            @Nullable ManagerServices newServices,
-            @Nullable Rotation newRotation,
-            @Nullable Routing newRouting,
-            @Nullable Instant newKeysSince) {
-        return new Node(
-                id,
-                newName,
-                role,
-                state,
-                addresses,
-                newKeys,
-                newEndpoints,
-                newServices,
-                newTags,
-                ephemeral,
-                token,
-                newRotation,
-                joined,
-                stateSince,
-                stateCause,
-                stateUntil,
-                stateBy,
-                grace,
-                newRouting,
-                newKeysSince);
+                joined().isAfter(now)
+                        ? new Origin(role(), addresses(), token(), now, ephemeral(), origin.grace)
+                        : origin,
+                standing.since.isAfter(now) ? new Standing(state(), now, standing.cause, until, standing.by) : standing,
+                new Keying(
+                        keys(),
+                        keying.since != null && keying.since.isAfter(now) ? now : keying.since,
+                        turn != null && turn.began().isAfter(now)
+                                ? new Rotation(turn.phase(), now, turn.since())
+                                : turn),
+                reach);
     }
 }

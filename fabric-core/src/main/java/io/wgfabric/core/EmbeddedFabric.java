@@ -146,7 +146,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         return fabric;
     }
 
-    /** Returns the desk that issues join tokens. */
+    /** Returns the issuer that issues join tokens. */
     public TokenIssuer tokens() {
         return tokens;
     }

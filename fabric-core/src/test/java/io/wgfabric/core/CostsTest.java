@@ -34,6 +34,7 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -41,7 +42,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -79,10 +79,7 @@ class CostsTest {
     private final EmbeddedFabric fabric = EmbeddedFabric.open(
             counting(new InProcessLog()), POOLS, Bytes.of(Sealer.generateKey()), InstantSource.system());
     private final String token = fabric.tokens()
-            .issue(
-                    Actor.application("test"),
-                    new RequestId("token"),
-                    new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
+            .issue(Actor.application("test"), new RequestId("token"), NewToken.of(Role.PEER, Duration.ofHours(1), 0))
             .toCompletableFuture()
             .join()
             .text();

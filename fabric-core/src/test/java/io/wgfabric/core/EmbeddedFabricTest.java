@@ -38,6 +38,7 @@ import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -45,7 +46,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -68,7 +68,7 @@ class EmbeddedFabricTest {
                 .issue(
                         APPLICATION,
                         new RequestId("token" + requests++),
-                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), uses, new TreeSet<>(), null, false))
+                        NewToken.of(Role.PEER, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join();
     }
@@ -327,7 +327,7 @@ class EmbeddedFabricTest {
                 .issue(
                         APPLICATION,
                         new RequestId("ephemeral"),
-                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, true))
+                        new NewToken("peer", null, 0, null, null, true, null, null, null))
                 .toCompletableFuture()
                 .join();
         JoinAnswer stays = join(request(token.text(), "stays", "j1"));

@@ -8,7 +8,7 @@ import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
 import io.wgfabric.javalin.server.Replication;
 import io.wgfabric.javalin.server.Settings;
-import io.wgfabric.simulation.netns.Trees;
+import io.wgfabric.simulation.machine.Trees;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -101,7 +101,8 @@ public final class Rehearsal {
         }
     }
 
-    static int freePort() throws IOException {
+    /** Returns a TCP port at which nobody listens now. */
+    public static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }

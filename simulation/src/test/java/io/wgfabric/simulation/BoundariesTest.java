@@ -94,7 +94,7 @@ final class BoundariesTest {
     void theNetworksOfTheTestKitKnowNothingOfTheStory() {
         noClasses()
                 .that()
-                .resideInAPackage("io.wgfabric.simulation.netns..")
+                .resideInAnyPackage("..simulation.machine..", "..simulation.netns..", "..simulation.containers..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.simulation.lab..", "io.wgfabric.javalin..", "io.wgfabric.agent..")
@@ -116,6 +116,15 @@ final class BoundariesTest {
     void theModulesFormNoCircle() {
         SlicesRuleDefinition.slices()
                 .matching("io.wgfabric.(*)..")
+                .should()
+                .beFreeOfCycles()
+                .check(fabric);
+    }
+
+    @Test
+    void thePackagesOfTheTestKitFormNoCircle() {
+        SlicesRuleDefinition.slices()
+                .matching("io.wgfabric.simulation.(*)..")
                 .should()
                 .beFreeOfCycles()
                 .check(fabric);

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * a datagram has in it.
  */
 public final class Stun {
+    /** The usual port of a server (RFC 8489 section 8). */
+    public static final int PORT = 3478;
+
     /** The longest message that is read: one that fits the smallest MTU of IPv4 (RFC 8489 section 6.1). */
     public static final int MAX_BYTES = 548;
 

@@ -1,7 +1,9 @@
 package io.wgfabric.core.codec;
 
+import io.wgfabric.api.Node;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.Records.Text;
+import io.wgfabric.core.wire.WrittenNode;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -17,8 +19,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -92,7 +96,10 @@ abstract class Form {
     /** Returns the form of a record; null for one of a kind, such as a command, since that is written with its kind. */
     private static @Nullable Form record(Class<?> type) {
         if (type == Revision.class) {
-            return new Numbered();
+            return new Converted<>(Revision.class, Long.class, Revision::number, Revision::new);
+        }
+        if (type == Node.class) {
+            return new Converted<>(Node.class, WrittenNode.class, WrittenNode::of, WrittenNode::toNode);
         }
         for (Class<?> kind : type.getInterfaces()) {
             if (kind != Comparable.class) {
@@ -153,17 +160,26 @@ abstract class Form {
         }
     }
 
-    private static final class Numbered extends Form {
-        private final Form number = new Whole(false);
+    /** The form of a value that is written as another one. */
+    private static final class Converted<T, W> extends Form {
+        private final Form form;
+        private final Function<Object, W> there;
+        private final Function<Object, T> back;
+
+        Converted(Class<T> type, Class<W> written, Function<T, W> there, Function<W, T> back) {
+            form = Objects.requireNonNull(of(written));
+            this.there = there.compose(type::cast);
+            this.back = back.compose(written::cast);
+        }
 
         @Override
         Object read(JsonParser in) {
-            return make(in, () -> new Revision((Long) number.read(in)));
+            return make(in, () -> back.apply(form.read(in)));
         }
 
         @Override
         void write(JsonGenerator out, Object value) {
-            number.write(out, ((Revision) value).number());
+            form.write(out, there.apply(value));
         }
     }
 
@@ -297,6 +313,11 @@ abstract class Form {
             boolean[] seen = new boolean[parts.length];
             for (String name = in.nextName(); name != null; name = in.nextName()) {
                 Integer place = places.get(name);
+                if (place == null && in instanceof Records.Lenient) {
+                    in.nextToken();
+                    in.skipChildren();
+                    continue;
+                }
                 if (place == null || seen[place]) {
                     throw new StreamReadException(in, "unknown, or there twice: '" + name + "'");
                 }

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Revision;
+import io.wgfabric.core.wire.WrittenNode;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
@@ -70,6 +72,18 @@ public final class Json {
             @Override
             public Revision deserialize(JsonParser in, DeserializationContext context) {
                 return new Revision(in.getLongValue());
+            }
+        });
+        module.addSerializer(Node.class, new ValueSerializer<Node>() {
+            @Override
+            public void serialize(Node value, JsonGenerator out, SerializationContext context) {
+                context.writeValue(out, WrittenNode.of(value));
+            }
+        });
+        module.addDeserializer(Node.class, new ValueDeserializer<Node>() {
+            @Override
+            public Node deserialize(JsonParser in, DeserializationContext context) {
+                return context.readValue(in, WrittenNode.class).toNode();
             }
         });
         return module;

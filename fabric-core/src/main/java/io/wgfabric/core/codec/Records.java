@@ -30,6 +30,8 @@ import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.databind.DeserializationFeature;
 
 /**
  * Reads and writes records in the dialect of {@link Json}, by the same parser and generator, but without Jackson's data
@@ -99,6 +101,32 @@ public final class Records {
             return Json.mapper().readValue(json, type);
         }
         try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+            return type.cast(whole(in, form));
+        }
+    }
+
+    /** Marks a parser whose unknown fields are passed over. */
+    static final class Lenient extends JsonParserDelegate {
+        Lenient(JsonParser parser) {
+            super(parser);
+        }
+    }
+
+    /**
+     * Reads the answer of a manager, which may be newer and say more. What is signed or stored is never read so: a field
+     * that is not understood there could be a rule that is not kept.
+     *
+     * @throws JacksonException if it is not the JSON of such a value
+     */
+    public static <T> T readAnswer(byte[] json, Class<T> type) {
+        Form form = Form.of(type);
+        if (form == null) {
+            return Json.mapper()
+                    .readerFor(type)
+                    .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .readValue(json);
+        }
+        try (JsonParser in = new Lenient(FACTORY.createParser(ObjectReadContext.empty(), json))) {
             return type.cast(whole(in, form));
         }
     }

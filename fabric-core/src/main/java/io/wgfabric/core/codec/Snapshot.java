@@ -9,8 +9,6 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Sealing;
@@ -20,11 +18,13 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.AddressBook;
 import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.NodeTable;
 import io.wgfabric.core.state.RemovedNodes;
 import io.wgfabric.core.state.RequestTable;
 import io.wgfabric.core.state.State;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
@@ -101,9 +101,11 @@ record Snapshot(
                 state.revision(),
                 state.time(),
                 state.cluster(),
-                state.secrets(),
-                state.publicKeys(),
-                state.sealing().equals(Sealing.FIRST) ? null : state.sealing(),
+                state.keyring().secrets(),
+                state.keyring().publicKeys(),
+                state.keyring().sealing().equals(Sealing.FIRST)
+                        ? null
+                        : state.keyring().sealing(),
                 List.copyOf(state.operators().values()),
                 List.copyOf(state.nodes().values()),
                 List.copyOf(state.tokens().values()),
@@ -122,13 +124,13 @@ record Snapshot(
                 state.audit().count(),
                 state.audit().last(),
                 List.copyOf(state.audit().entries().values()),
-                state.removedManagers().entrySet().stream()
+                state.removed().managers().entrySet().stream()
                         .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
                         .toList(),
-                state.removedNodes().order().isEmpty()
+                state.removed().nodes().order().isEmpty()
                         ? null
-                        : state.removedNodes().oldestFirst(),
-                state.signing().isEmpty() ? null : state.signing(),
+                        : state.removed().nodes().oldestFirst(),
+                state.keyring().signing().isEmpty() ? null : state.keyring().signing(),
                 table.running(),
                 Chain.of(state.routine()));
     }
@@ -142,16 +144,10 @@ record Snapshot(
     }
 
     State toState() {
-        TreePMap<NodeId, Node> byId = TreePMap.empty();
-        TreePMap<NodeName, NodeId> names = TreePMap.empty();
-        TreePMap<PublicKey, NodeId> keys = TreePMap.empty();
+
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : nodes) {
-            byId = byId.plus(node.id(), node);
-            names = names.plus(node.name(), node.id());
-            for (Plane plane : Plane.values()) {
-                keys = keys.plus(node.keys().on(plane), node.id());
-            }
+
             for (Address address : node.addresses()) {
                 leases = leases.plus(address, node.id());
             }
@@ -160,21 +156,21 @@ record Snapshot(
                 revision,
                 time,
                 cluster,
-                TreePMap.from(secrets),
-                TreePMap.from(publicKeys),
-                sealing == null ? Sealing.FIRST : sealing,
+                new State.Keyring(
+                        TreePMap.from(secrets),
+                        TreePMap.from(publicKeys),
+                        sealing == null ? Sealing.FIRST : sealing,
+                        TreePMap.from(signing == null ? Map.of() : signing)),
                 operators.stream().collect(TreePMap.toTreePMap(Operator::id, operator -> operator)),
-                byId,
-                names,
-                keys,
-                State.carrierIds(nodes),
+                NodeTable.of(nodes),
+                new State.Removed(
+                        removedManagers.stream()
+                                .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
+                        RemovedNodes.of(removedNodes == null ? List.of() : removedNodes)),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
                 book(leases),
                 table(),
                 new Chain(auditCount, auditLast, audit).toChain(),
-                removedManagers.stream().collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
-                RemovedNodes.of(removedNodes == null ? List.of() : removedNodes),
-                signing == null ? TreePMap.empty() : TreePMap.from(signing),
                 routine == null ? AuditChain.empty() : routine.toChain());
     }
 

@@ -203,7 +203,7 @@ public final class Conductor {
     }
 
     private void endQuarantineIfOver(FabricView view, Node node) {
-        Instant until = node.stateUntil();
+        Instant until = node.standing().until();
         if (node.isQuarantined()
                 && until != null
                 && !ending.containsKey(node.id())

@@ -56,7 +56,7 @@ public final class NetmapViews {
                                 .toList(),
                         cluster.pools());
         List<Prefix> behind = new ArrayList<>();
-        for (Node node : view.carriers()) {
+        for (Node node : view.routers()) {
             if (!node.isActive()) {
                 continue;
             }

@@ -58,8 +58,8 @@ public record StateView(State state) implements FabricView {
     }
 
     @Override
-    public Collection<Node> carriers() {
-        return state.carriers();
+    public Collection<Node> routers() {
+        return state.routers();
     }
 
     @Override
@@ -100,17 +100,19 @@ public record StateView(State state) implements FabricView {
 
     @Override
     public boolean isRemovedManager(NodeId id) {
-        return state.removedManagers().containsKey(id);
+        return state.removed().managers().containsKey(id);
     }
 
     @Override
     public List<RemovedNode> removedNodes() {
-        return state.removedNodes().oldestFirst().stream().filter(this::isShown).toList();
+        return state.removed().nodes().oldestFirst().stream()
+                .filter(this::isShown)
+                .toList();
     }
 
     @Override
     public Optional<RemovedNode> removedNode(NodeId id) {
-        return Optional.ofNullable(state.removedNodes().find(id)).filter(this::isShown);
+        return Optional.ofNullable(state.removed().nodes().find(id)).filter(this::isShown);
     }
 
     private boolean isShown(RemovedNode removed) {
@@ -129,27 +131,27 @@ public record StateView(State state) implements FabricView {
 
     @Override
     public Optional<Bytes> publicKey(String name) {
-        return Optional.ofNullable(state.publicKeys().get(name));
+        return Optional.ofNullable(state.keyring().publicKeys().get(name));
     }
 
     @Override
     public Optional<Bytes> sealedSecret(String name) {
-        return Optional.ofNullable(state.secrets().get(name));
+        return Optional.ofNullable(state.keyring().secrets().get(name));
     }
 
     @Override
     public SortedMap<String, Bytes> sealedSecrets() {
-        return state.secrets();
+        return state.keyring().secrets();
     }
 
     @Override
     public Sealing sealing() {
-        return state.sealing();
+        return state.keyring().sealing();
     }
 
     @Override
     public SigningKeys signing(SigningKey key) {
-        return state.signing().getOrDefault(key, SigningKeys.FIRST);
+        return state.keyring().signing().getOrDefault(key, SigningKeys.FIRST);
     }
 
     @Override

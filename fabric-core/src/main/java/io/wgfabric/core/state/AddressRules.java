@@ -146,7 +146,7 @@ final class AddressRules {
     }
 
     private static Object nameOf(Draft draft, NodeId holder) {
-        Node node = draft.nodes.get(holder);
+        Node node = draft.nodes().get(holder);
         return node == null ? holder : node.name();
     }
 

@@ -9,7 +9,7 @@ final class ApprovalRules {
     private ApprovalRules() {}
 
     static Verdict approve(Draft draft, ApproveNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }

@@ -57,7 +57,7 @@ final class ClusterRules {
         if (command.reason().length() > Limits.REASON_LENGTH) {
             return NodeRules.tooLong(command.survivor());
         }
-        Node survivor = draft.nodes.get(command.survivor());
+        Node survivor = draft.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
             return Verdict.refused(
                     survivor.id(),
@@ -65,7 +65,7 @@ final class ClusterRules {
                     "node " + survivor.name() + " is no active manager; recover on one that is");
         }
         List<String> dropped = new ArrayList<>();
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (node.isManager() && !node.id().equals(command.survivor())) {
                 draft.removeNode(node, "the cluster was recovered without it: " + command.reason());
                 dropped.add(node.name() + " (" + node.id() + ")");

@@ -11,7 +11,6 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
@@ -44,34 +43,27 @@ final class Draft {
     Sealing sealing;
     TreePMap<SigningKey, SigningKeys> signing;
     TreePMap<OperatorId, Operator> operators;
-    TreePMap<NodeId, Node> nodes;
+    NodeTable members;
     TreePMap<TokenId, Token> tokens;
     AddressBook addresses;
     private TreePMap<NodeId, Revision> removedManagers;
     RemovedNodes removedNodes;
-
-    private TreePMap<NodeName, NodeId> names;
-    private TreePMap<PublicKey, NodeId> keys;
-    private TreePSet<NodeId> carrierIds;
 
     Draft(State state, Revision revision, Instant time, Actor actor) {
         this.revision = revision;
         this.time = time;
         this.actor = actor;
         cluster = state.cluster();
-        secrets = state.secrets();
-        publicKeys = state.publicKeys();
-        sealing = state.sealing();
-        signing = state.signing();
+        secrets = state.keyring().secrets();
+        publicKeys = state.keyring().publicKeys();
+        sealing = state.keyring().sealing();
+        signing = state.keyring().signing();
         operators = state.operators();
-        nodes = state.nodes();
-        names = state.names();
-        keys = state.keys();
-        carrierIds = state.carrierIds();
+        members = state.members();
         tokens = state.tokens();
         addresses = state.addresses();
-        removedManagers = state.removedManagers();
-        removedNodes = state.removedNodes();
+        removedManagers = state.removed().managers();
+        removedNodes = state.removed().nodes();
     }
 
     State toState(RequestTable requests, AuditChain audit, AuditChain routine) {
@@ -79,75 +71,49 @@ final class Draft {
                 revision,
                 time,
                 cluster,
-                secrets,
-                publicKeys,
-                sealing,
+                new State.Keyring(secrets, publicKeys, sealing, signing),
                 operators,
-                nodes,
-                names,
-                keys,
-                carrierIds,
+                members,
+                new State.Removed(removedManagers, removedNodes),
                 tokens,
                 addresses,
                 requests,
                 audit,
-                removedManagers,
-                removedNodes,
-                signing,
                 routine);
     }
 
+    TreePMap<NodeId, Node> nodes() {
+        return members.byId();
+    }
+
     @Nullable NodeId holderOf(PublicKey key) {
-        return keys.get(key);
+        return members.keys().get(key);
     }
 
     @Nullable NodeId holderOf(NodeName name) {
-        return names.get(name);
+        return members.names().get(name);
     }
 
     void addNode(Node node) {
-        nodes = nodes.plus(node.id(), node);
-        names = names.plus(node.name(), node.id());
-        index(node);
+        members = members.plus(node);
         removedManagers = removedManagers.minus(node.id());
         removedNodes = removedNodes.without(node.id());
-        for (Plane plane : Plane.values()) {
-            keys = keys.plus(node.keys().on(plane), node.id());
-        }
+
         events.add(new Event.NodeJoined(node.id()));
     }
 
     /** Puts a changed node in the place of the one with its id. */
     void changeNode(Node node) {
-        Node before = nodes.get(node.id());
-        if (before == null) {
+        if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("only a member can be changed");
         }
-        for (Plane plane : Plane.values()) {
-            if (!before.keys().on(plane).equals(node.keys().on(plane))) {
-                keys = keys.minus(before.keys().on(plane)).plus(node.keys().on(plane), node.id());
-            }
-        }
-        if (!before.name().equals(node.name())) {
-            names = names.minus(before.name()).plus(node.name(), node.id());
-        }
-        nodes = nodes.plus(node.id(), node);
-        index(node);
+        members = members.plus(node);
         events.add(new Event.NodeChanged(node.id()));
-    }
-
-    private void index(Node node) {
-        carrierIds = node.isCarrier() ? carrierIds.plus(node.id()) : carrierIds.minus(node.id());
     }
 
     /** @param cause the reason, for people */
     void removeNode(Node node, String cause) {
-        nodes = nodes.minus(node.id());
-        names = names.minus(node.name());
-        carrierIds = carrierIds.minus(node.id());
-        for (Plane plane : Plane.values()) {
-            keys = keys.minus(node.keys().on(plane));
-        }
+        members = members.minus(node);
         for (Address address : node.addresses()) {
             addresses = addresses.takeBack(address, time.plus(Limits.ADDRESS_COOL_DOWN));
         }

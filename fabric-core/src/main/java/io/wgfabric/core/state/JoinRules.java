@@ -46,22 +46,19 @@ final class JoinRules {
         draft.addNode(new Node(
                 command.node(),
                 name,
-                command.role(),
-                pending ? Node.State.PENDING : Node.State.ACTIVE,
-                List.copyOf(addresses),
-                PresharedKeyRules.published(draft, command.keys()),
-                command.endpoints(),
-                command.services(),
                 tags,
-                token != null && token.ephemeral(),
-                command.token(),
-                null,
-                draft.time,
-                draft.time,
-                pending ? "waits for approval" : "joined",
-                null,
-                actor,
-                token == null ? null : token.grace()));
+                new Node.Origin(
+                        command.role(),
+                        List.copyOf(addresses),
+                        command.token(),
+                        draft.time,
+                        token != null && token.ephemeral(),
+                        token == null ? null : token.grace()),
+                pending
+                        ? new Node.Standing(Node.State.PENDING, draft.time, "waits for approval", null, actor)
+                        : new Node.Standing(Node.State.ACTIVE, draft.time, "joined", null, actor),
+                new Node.Keying(PresharedKeyRules.published(draft, command.keys()), null, null),
+                new Node.Reach(command.endpoints(), command.services(), null)));
         return Verdict.accepted(
                 command.node(),
                 "name " + name + ", role " + command.role().text() + ", addresses " + addresses
@@ -78,8 +75,8 @@ final class JoinRules {
     private static @Nullable Verdict refusalOf(Draft draft, Actor actor, JoinNode command) {
         if (command.token() == null) {
             // There is a manager at all times but before the first join and after a restore.
-            boolean first =
-                    command.role() == Role.MGMT && draft.nodes.values().stream().noneMatch(Node::isManager);
+            boolean first = command.role() == Role.MGMT
+                    && draft.nodes().values().stream().noneMatch(Node::isManager);
             if (!first || actor.kind() == Actor.Kind.TOKEN) {
                 return Verdict.refused(
                         command.node(), Reason.NOT_ALLOWED, "a node joins with a token: fabric token create");
@@ -102,7 +99,7 @@ final class JoinRules {
         if (tooOld != null) {
             return tooOld;
         }
-        if (draft.nodes.containsKey(command.node())) {
+        if (draft.nodes().containsKey(command.node())) {
             return Verdict.refused(command.node(), Reason.NODE_EXISTS, "this node is a member already");
         }
         Verdict named = NodeRules.refusalOf(draft, command.node(), nameOf(command));
@@ -118,12 +115,12 @@ final class JoinRules {
                         "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
             }
         }
-        if (draft.nodes.size() >= Limits.NODES) {
+        if (draft.nodes().size() >= Limits.NODES) {
             return Verdict.refused(
                     command.node(), Reason.LIMIT_REACHED, "the cluster has " + Limits.NODES + " nodes, its limit");
         }
         if (command.role() == Role.MGMT
-                && draft.nodes.values().stream().filter(Node::isManager).count() >= Limits.MANAGERS) {
+                && draft.nodes().values().stream().filter(Node::isManager).count() >= Limits.MANAGERS) {
             return Verdict.refused(
                     command.node(),
                     Reason.LIMIT_REACHED,

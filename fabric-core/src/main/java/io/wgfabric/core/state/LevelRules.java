@@ -72,7 +72,7 @@ final class LevelRules {
     }
 
     private static List<String> below(Draft draft, int level) {
-        return draft.nodes.values().stream()
+        return draft.nodes().values().stream()
                 .filter(node -> node.services() != null && node.services().supports() < level)
                 .map(node -> node.name().text())
                 .toList();

@@ -41,7 +41,7 @@ final class MeshRules {
             throw new IllegalStateException("permissions ask for a cluster first");
         }
         boolean hubs = command.policy().topology() == Topology.HUB;
-        if (hubs && draft.nodes.values().stream().noneMatch(MeshRules::isHub)) {
+        if (hubs && draft.nodes().values().stream().noneMatch(MeshRules::isHub)) {
             return Verdict.refused(
                     "mesh",
                     Reason.INVALID,
@@ -58,7 +58,7 @@ final class MeshRules {
     }
 
     static Verdict setHub(Draft draft, SetHub command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -107,7 +107,7 @@ final class MeshRules {
         return cluster != null
                 && cluster.meshPolicy().topology() == Topology.HUB
                 && isHub(node)
-                && draft.nodes.values().stream().filter(MeshRules::isHub).count() == 1;
+                && draft.nodes().values().stream().filter(MeshRules::isHub).count() == 1;
     }
 
     private static boolean isHub(Node node) {
@@ -115,7 +115,7 @@ final class MeshRules {
     }
 
     static Verdict offer(Draft draft, OfferRoutes command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -161,7 +161,7 @@ final class MeshRules {
     }
 
     static Verdict approve(Draft draft, ApproveRoutes command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -201,7 +201,7 @@ final class MeshRules {
         if (network.length() == 0) {
             return null;
         }
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (!node.id().equals(but) && node.routes().approved().contains(network)) {
                 return node.id();
             }
@@ -211,7 +211,7 @@ final class MeshRules {
 
     /** Returns the approved network that a new pool would overlap with, or null. */
     static @Nullable Prefix overlapping(Draft draft, Prefix pool) {
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             for (Prefix network : node.routes().approved()) {
                 if (network.length() > 0 && network.overlaps(pool)) {
                     return network;

@@ -24,7 +24,7 @@ final class NodeRules {
     }
 
     static Verdict update(Draft draft, UpdateNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return unknown(command.node());
         }
@@ -41,7 +41,7 @@ final class NodeRules {
     }
 
     static Verdict remove(Draft draft, RemoveNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return unknown(command.node());
         }
@@ -61,7 +61,7 @@ final class NodeRules {
 
     /** Lets a node renew its certificate for as long as if it had expired now; the node's state begins anew. */
     static Verdict renew(Draft draft, RenewNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return unknown(command.node());
         }
@@ -85,7 +85,7 @@ final class NodeRules {
     }
 
     static Verdict rename(Draft draft, RenameNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return unknown(command.node());
         }
@@ -142,7 +142,7 @@ final class NodeRules {
     }
 
     static Verdict tag(Draft draft, TagNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return unknown(command.node());
         }
@@ -157,7 +157,7 @@ final class NodeRules {
     static boolean isLastActiveManager(Draft draft, Node node) {
         return node.isManager()
                 && node.isActive()
-                && draft.nodes.values().stream()
+                && draft.nodes().values().stream()
                                 .filter(n -> n.isManager() && n.isActive())
                                 .count()
                         == 1;

@@ -110,7 +110,7 @@ final class Permissions {
         NodeId letIn = command instanceof Command.ApproveNode approve
                 ? approve.node()
                 : command instanceof Command.ReleaseNode release ? release.node() : null;
-        Node node = letIn == null ? null : draft.nodes.get(letIn);
+        Node node = letIn == null ? null : draft.nodes().get(letIn);
         return node != null && node.isManager();
     }
 
@@ -135,7 +135,7 @@ final class Permissions {
     }
 
     private static boolean isActiveManager(Draft draft, String id) {
-        Node node = NodeId.isValid(id) ? draft.nodes.get(new NodeId(id)) : null;
+        Node node = NodeId.isValid(id) ? draft.nodes().get(new NodeId(id)) : null;
         return node != null && node.isManager() && node.isActive();
     }
 }

@@ -88,7 +88,7 @@ public final class PresharedKeyRules {
         if (unused.isEmpty()) {
             return;
         }
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             for (Plane plane : Plane.values()) {
                 unused.remove(nameOf(node.keys().generation(plane)));
             }

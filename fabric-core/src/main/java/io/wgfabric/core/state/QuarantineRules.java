@@ -23,7 +23,7 @@ final class QuarantineRules {
     private QuarantineRules() {}
 
     static Verdict quarantine(Draft draft, QuarantineNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -45,11 +45,12 @@ final class QuarantineRules {
                     "node " + node.name() + " waits for approval and is in no configuration; to be rid of it, remove"
                             + " it");
         }
-        if (node.isQuarantined() && node.stateUntil() == null) {
+        if (node.isQuarantined() && node.standing().until() == null) {
             return Verdict.refused(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " is quarantined already: " + node.stateCause());
+                    "node " + node.name() + " is quarantined already: "
+                            + node.standing().cause());
         }
         if (NodeRules.isLastActiveManager(draft, node)) {
             return NodeRules.lastManager(node.id(), "quarantined");
@@ -74,8 +75,8 @@ final class QuarantineRules {
         boolean kept = false;
         boolean rotated = false;
         for (NodeId id : token.nodes()) {
-            Node node = draft.nodes.get(id);
-            if (node == null || (node.isQuarantined() && node.stateUntil() == null)) {
+            Node node = draft.nodes().get(id);
+            if (node == null || (node.isQuarantined() && node.standing().until() == null)) {
                 continue;
             }
             if (NodeRules.isLastActiveManager(draft, node)) {
@@ -98,7 +99,7 @@ final class QuarantineRules {
     }
 
     static Verdict release(Draft draft, ReleaseNode command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -114,12 +115,12 @@ final class QuarantineRules {
     }
 
     static Verdict end(Draft draft, EndQuarantine command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
         if (!node.isQuarantined()
-                || !command.until().equals(node.stateUntil())
+                || !command.until().equals(node.standing().until())
                 || draft.time.isBefore(command.until())) {
             return Verdict.refused(
                     node.id(),
@@ -127,7 +128,7 @@ final class QuarantineRules {
                     "node " + node.name() + " is in no quarantine that was to end by " + command.until());
         }
         letIn(draft, node, OVER);
-        return Verdict.accepted(node.id(), "quarantined for: " + node.stateCause());
+        return Verdict.accepted(node.id(), "quarantined for: " + node.standing().cause());
     }
 
     private static void letIn(Draft draft, Node node, String cause) {

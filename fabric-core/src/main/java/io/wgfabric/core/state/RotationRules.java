@@ -23,7 +23,7 @@ final class RotationRules {
     private RotationRules() {}
 
     static Verdict rotate(Draft draft, RotateNodeKey command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -46,7 +46,7 @@ final class RotationRules {
     }
 
     static Verdict publish(Draft draft, PublishKey command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -61,7 +61,9 @@ final class RotationRules {
         Node rekeyed = node.withKeys(
                 node.keys().with(command.plane(), command.key(), PresharedKeyRules.inForce(draft)),
                 // Half a rotation that was given up renews nothing, and software of level 1 writes no such time.
-                command.plane() == Plane.MAIN && LevelRules.isAt(draft, 2) ? draft.time : node.keysSince());
+                command.plane() == Plane.MAIN && LevelRules.isAt(draft, 2)
+                        ? draft.time
+                        : node.keying().since());
         put(draft, rekeyed, command.plane() == Plane.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyRules.dropUnused(draft);
         goOn(draft);
@@ -69,7 +71,7 @@ final class RotationRules {
     }
 
     static Verdict advance(Draft draft, AdvanceRotation command) {
-        Node node = draft.nodes.get(command.node());
+        Node node = draft.nodes().get(command.node());
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
@@ -118,7 +120,7 @@ final class RotationRules {
     }
 
     private static boolean any(Draft draft, Predicate<Rotation> test) {
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (node.rotation() != null && test.test(node.rotation())) {
                 return true;
             }
@@ -127,7 +129,7 @@ final class RotationRules {
     }
 
     private static void moveAll(Draft draft, Phase from, Phase to) {
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (node.rotation() != null && node.rotation().phase() == from) {
                 put(draft, node, to);
             }

@@ -37,7 +37,7 @@ final class SealingRules {
                     subject, Reason.INVALID, "a rotation seals every secret of the cluster again, and no other");
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (node.isManager() && node.isActive()) {
                 managers.put(node.id(), node);
             }

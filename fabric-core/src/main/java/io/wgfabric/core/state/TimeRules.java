@@ -49,15 +49,15 @@ final class TimeRules {
     }
 
     private static void nodes(Draft draft, Instant now, List<NodeId> letIn) {
-        for (Node node : draft.nodes.values()) {
+        for (Node node : draft.nodes().values()) {
             if (node.isActive()
-                    && node.stateSince().isAfter(now)
-                    && node.stateCause().equals(QuarantineRules.OVER)) {
+                    && node.standing().since().isAfter(now)
+                    && node.standing().cause().equals(QuarantineRules.OVER)) {
                 letIn.add(node.id());
             }
             // Nodes are replaced without index and event: no index is by time, and an event for each node would be
             // remembered with the answer.
-            draft.nodes = draft.nodes.plus(node.id(), node.begunBy(now));
+            draft.members = draft.members.plus(node.begunBy(now));
         }
     }
 

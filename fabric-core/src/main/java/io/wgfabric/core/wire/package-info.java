@@ -1,4 +1,4 @@
-/** The messages that managers and nodes send each other in JSON. */
+/** The messages that managers, nodes and commands send each other in JSON. */
 @NullMarked
 package io.wgfabric.core.wire;
 

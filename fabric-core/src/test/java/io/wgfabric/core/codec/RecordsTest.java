@@ -162,4 +162,13 @@ class RecordsTest {
     private static String text(byte[] json) {
         return new String(json, StandardCharsets.UTF_8);
     }
+
+    @Test
+    void anAnswerOfANewerManagerIsRead_butNothingElseWithUnknownFields() {
+        byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
+        assertEquals(
+                Endpoint.parse("192.0.2.1:7"),
+                Records.readAnswer(newer, HeartbeatAnswer.class).seen());
+        assertThrows(JacksonException.class, () -> Records.read(newer, HeartbeatAnswer.class));
+    }
 }

@@ -57,7 +57,7 @@ class AuthorityRotationTest {
     }
 
     private @Nullable Bytes published(String name) {
-        return machine.state.publicKeys().get(name);
+        return machine.state.keyring().publicKeys().get(name);
     }
 
     @Test
@@ -74,8 +74,10 @@ class AuthorityRotationTest {
 
         machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, 1)).orThrow();
         assertEquals(NEXT, cluster().caCertificate());
-        assertEquals("[config-key]", machine.state.publicKeys().keySet().toString());
-        assertEquals("[authority-key-2]", machine.state.secrets().keySet().toString());
+        assertEquals(
+                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals(
+                "[authority-key-2]", machine.state.keyring().secrets().keySet().toString());
     }
 
     @Test
@@ -138,7 +140,7 @@ class AuthorityRotationTest {
         }) {
             assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, wrong)));
         }
-        assertEquals("[]", machine.state.publicKeys().keySet().toString());
+        assertEquals("[]", machine.state.keyring().publicKeys().keySet().toString());
     }
 
     @Test
@@ -148,7 +150,9 @@ class AuthorityRotationTest {
             machine.apply(SYSTEM, use(SigningKey.AUTHORITY, generation)).orThrow();
             machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, generation - 1)).orThrow();
         }
-        assertEquals("[config-key]", machine.state.publicKeys().keySet().toString());
-        assertEquals("[authority-key-4]", machine.state.secrets().keySet().toString());
+        assertEquals(
+                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals(
+                "[authority-key-4]", machine.state.keyring().secrets().keySet().toString());
     }
 }

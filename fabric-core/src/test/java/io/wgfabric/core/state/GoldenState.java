@@ -66,7 +66,7 @@ public final class GoldenState {
         all.put("state-1-signing", signing());
         all.put("state-1-routing", routing());
         all.put("state-1-preshared", preshared());
-        all.put("state-1-routine", withRoutine());
+        all.put("state-1-routine", States.draft(state()).toState(requests(), audit(null), audit(NODE.text())));
         all.put("state-1-policy", withPolicy());
         all.put("state-1-running", States.with(state(), requests().at(LATER)));
         return all;
@@ -92,22 +92,12 @@ public final class GoldenState {
         Node cutOff = new Node(
                 manager.id(),
                 manager.name(),
-                manager.role(),
-                Node.State.QUARANTINED,
-                manager.addresses(),
-                manager.keys(),
-                manager.endpoints(),
-                manager.services(),
                 manager.tags(),
-                true,
-                manager.token(),
-                null,
-                TIME,
-                TIME,
-                "lost",
-                LATER,
-                operator,
-                Duration.ofMinutes(20));
+                new Node.Origin(
+                        manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
+                new Node.Standing(Node.State.QUARANTINED, TIME, "lost", LATER, operator),
+                new Node.Keying(manager.keys(), null, null),
+                new Node.Reach(manager.endpoints(), manager.services(), null));
         Token waits = new Token(
                 TokenId.of(6),
                 Role.PEER,
@@ -126,42 +116,16 @@ public final class GoldenState {
         Node gone = new Node(
                 NodeId.of(77),
                 new NodeName("gone"),
-                Role.PEER,
-                Node.State.PENDING,
-                List.of(),
-                new NodeKeys(key(6), key(7)),
-                new NodeEndpoints(List.of(), 51820, 51821),
-                null,
                 new TreeSet<>(),
-                false,
-                TOKEN,
-                null,
-                TIME,
-                TIME,
-                "waits for approval",
-                null,
-                operator,
-                null);
-        return new State(
-                plain.revision(),
-                plain.time(),
-                plain.cluster(),
-                plain.secrets(),
-                plain.publicKeys(),
-                plain.sealing(),
-                plain.operators(),
-                plain.nodes().plus(NODE, cutOff),
-                plain.names(),
-                plain.keys(),
-                plain.carrierIds(),
-                plain.tokens().plus(waits.id(), waits),
-                plain.addresses(),
-                plain.requests(),
-                plain.audit(),
-                plain.removedManagers(),
-                RemovedNodes.of(List.of(new RemovedNode(gone, LATER, "nobody knew it", operator))),
-                plain.signing(),
-                plain.routine());
+                new Node.Origin(Role.PEER, List.of(), TOKEN, TIME, false, null),
+                new Node.Standing(Node.State.PENDING, TIME, "waits for approval", null, operator),
+                new Node.Keying(new NodeKeys(key(6), key(7)), null, null),
+                new Node.Reach(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+        return States.changed(plain, draft -> {
+            draft.changeNode(cutOff);
+            draft.tokens = draft.tokens.plus(waits.id(), waits);
+            draft.removedNodes = RemovedNodes.of(List.of(new RemovedNode(gone, LATER, "nobody knew it", operator)));
+        });
     }
 
     /** Returns a state with hubs, a network behind a node, and keys that were rotated. */
@@ -175,7 +139,10 @@ public final class GoldenState {
         Node untold = Objects.requireNonNull(plain.nodes().get(other)).withRouting(new Routing(null, offered, offered));
         Cluster cluster =
                 Objects.requireNonNull(plain.cluster()).withMesh(new MeshPolicy(Topology.HUB, Duration.ofDays(30)));
-        return with(cluster, plain.secrets(), plain.nodes().plus(NODE, router).plus(other, untold));
+        return with(
+                cluster,
+                plain.keyring().secrets(),
+                plain.nodes().plus(NODE, router).plus(other, untold));
     }
 
     /** Returns a state with pre-shared keys, which one plane of one node has yet. */
@@ -185,7 +152,7 @@ public final class GoldenState {
         NodeKeys keys = manager.keys().with(Plane.SPARE, manager.keys().spare(), 2);
         return with(
                 Objects.requireNonNull(plain.cluster()).withPresharedKeys(new PresharedKeys(2, true)),
-                plain.secrets().plus(PresharedKeyRules.nameOf(2), Bytes.parseHex("0102")),
+                plain.keyring().secrets().plus(PresharedKeyRules.nameOf(2), Bytes.parseHex("0102")),
                 plain.nodes().plus(NODE, manager.withKeys(keys.with(Plane.MAIN, keys.main(), 1), LATER)));
     }
 
@@ -199,57 +166,16 @@ public final class GoldenState {
                         new PolicyVersion(2, TIME, operator, new AccessPolicy(null, List.of(), null)),
                         new PolicyVersion(3, LATER, operator, GoldenValues.POLICY)))
                 .withDns(GoldenValues.DNS);
-        return with(cluster, plain.secrets(), plain.nodes());
-    }
-
-    /** Returns a state with what nodes did by themselves. */
-    private static State withRoutine() {
-        State plain = state();
-        return new State(
-                plain.revision(),
-                plain.time(),
-                plain.cluster(),
-                plain.secrets(),
-                plain.publicKeys(),
-                plain.sealing(),
-                plain.operators(),
-                plain.nodes(),
-                plain.names(),
-                plain.keys(),
-                plain.carrierIds(),
-                plain.tokens(),
-                plain.addresses(),
-                plain.requests(),
-                plain.audit(),
-                plain.removedManagers(),
-                plain.removedNodes(),
-                plain.signing(),
-                audit(NODE.text()));
+        return with(cluster, plain.keyring().secrets(), plain.nodes());
     }
 
     /** Returns the first state with other parts. */
     private static State with(Cluster cluster, TreePMap<String, Bytes> secrets, TreePMap<NodeId, Node> nodes) {
-        State plain = state();
-        return new State(
-                plain.revision(),
-                plain.time(),
-                cluster,
-                secrets,
-                plain.publicKeys(),
-                plain.sealing(),
-                plain.operators(),
-                nodes,
-                plain.names(),
-                plain.keys(),
-                State.carrierIds(nodes.values()),
-                plain.tokens(),
-                plain.addresses(),
-                plain.requests(),
-                plain.audit(),
-                plain.removedManagers(),
-                plain.removedNodes(),
-                plain.signing(),
-                plain.routine());
+        return States.changed(state(), draft -> {
+            draft.cluster = cluster;
+            draft.secrets = secrets;
+            draft.members = NodeTable.of(nodes.values());
+        });
     }
 
     /** Returns a state in the middle of a rotation of a signing key. */
@@ -261,51 +187,29 @@ public final class GoldenState {
         Node manager = new Node(
                 NODE,
                 new NodeName("m1"),
-                Role.MGMT,
-                Node.State.ACTIVE,
-                List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
-                KEYS,
-                ENDPOINTS,
-                SERVICES,
                 new TreeSet<>(List.of("core")),
-                false,
-                TOKEN,
-                new Rotation(Rotation.Phase.REKEY_SPARE, TIME, new Revision(40)),
-                TIME,
-                LATER,
-                "joined",
-                null,
-                null,
-                null);
+                new Node.Origin(
+                        Role.MGMT,
+                        List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
+                        TOKEN,
+                        TIME,
+                        false,
+                        null),
+                new Node.Standing(Node.State.ACTIVE, LATER, "joined", null, null),
+                new Node.Keying(KEYS, null, new Rotation(Rotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
+                new Node.Reach(ENDPOINTS, SERVICES, null));
         Node peer = new Node(
                 NodeId.of(0x7fff_ffff_ffff_ffffL),
                 new NodeName("p1"),
-                Role.PEER,
-                Node.State.QUARANTINED,
-                List.of(Address.parse("10.80.0.2")),
-                new NodeKeys(key(4), key(5)),
-                new NodeEndpoints(List.of(), 51820, 51821),
-                null,
                 new TreeSet<>(),
-                true,
-                null,
-                null,
-                TIME,
-                LATER,
-                "lost",
-                null,
-                null,
-                null);
-        TreePMap<NodeId, Node> nodes = TreePMap.empty();
-        TreePMap<NodeName, NodeId> names = TreePMap.empty();
-        TreePMap<io.wgfabric.api.PublicKey, NodeId> keys = TreePMap.empty();
+                new Node.Origin(Role.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
+                new Node.Standing(Node.State.QUARANTINED, LATER, "lost", null, null),
+                new Node.Keying(new NodeKeys(key(4), key(5)), null, null),
+                new Node.Reach(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : List.of(manager, peer)) {
-            nodes = nodes.plus(node.id(), node);
-            names = names.plus(node.name(), node.id());
-            for (Plane plane : Plane.values()) {
-                keys = keys.plus(node.keys().on(plane), node.id());
-            }
+
             for (Address address : node.addresses()) {
                 leases = leases.plus(address, node.id());
             }
@@ -316,21 +220,18 @@ public final class GoldenState {
                 new Revision(42),
                 LATER,
                 new Cluster(ClusterId.of(3), 2, 1, List.of(v4, v6), Bytes.parseHex("3082"), TIME),
-                TreePMap.singleton("authority-key", Bytes.parseHex("01aabb")),
-                TreePMap.singleton("token-key", Bytes.parseHex("302a")),
-                sealing,
+                new State.Keyring(
+                        TreePMap.singleton("authority-key", Bytes.parseHex("01aabb")),
+                        TreePMap.singleton("token-key", Bytes.parseHex("302a")),
+                        sealing,
+                        signing),
                 TreePMap.singleton(OPERATOR.id(), OPERATOR),
-                nodes,
-                names,
-                keys,
-                State.carrierIds(nodes.values()),
+                NodeTable.of(List.of(manager, peer)),
+                new State.Removed(TreePMap.singleton(NodeId.of(99), new Revision(7)), RemovedNodes.empty()),
                 tokens(),
                 addresses(leases, List.of(v4, v6)),
                 requests(),
                 audit(null),
-                TreePMap.singleton(NodeId.of(99), new Revision(7)),
-                RemovedNodes.empty(),
-                signing,
                 AuditChain.empty());
     }
 

@@ -85,7 +85,7 @@ class PresharedKeysTest {
     }
 
     private List<String> secrets() {
-        return List.copyOf(commands.state.secrets().keySet());
+        return List.copyOf(commands.state.keyring().secrets().keySet());
     }
 
     @Test

@@ -46,13 +46,13 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
                 .orThrow();
         Instant until = Commands.START.plus(TWO_HOURS);
-        assertEquals(until, commands.node(1).stateUntil());
+        assertEquals(until, commands.node(1).standing().until());
         commands.now = until.minusMillis(1);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(end(until)));
         commands.now = until;
         end(until).orThrow();
         assertTrue(commands.node(1).isActive());
-        assertNull(commands.node(1).stateUntil());
+        assertNull(commands.node(1).standing().until());
         AuditEntry newest = commands.state.audit().entries().lastEntry().getValue();
         assertEquals("end-quarantine", newest.action());
         assertEquals("quarantined for: odd", newest.detail());
@@ -79,7 +79,7 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd indeed")).orThrow();
         commands.now = Commands.START.plus(TWO_HOURS);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(end(Commands.START.plus(TWO_HOURS))));
-        assertEquals("odd indeed", commands.node(1).stateCause());
+        assertEquals("odd indeed", commands.node(1).standing().cause());
         assertEquals(
                 Reason.NODE_WRONG_STATE,
                 reasonOf(commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "for ever", TWO_HOURS))));
@@ -91,8 +91,10 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
                 .orThrow();
         commands.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
-        assertNull(commands.node(1).stateUntil());
-        assertEquals("its token " + token + " was revoked", commands.node(1).stateCause());
+        assertNull(commands.node(1).standing().until());
+        assertEquals(
+                "its token " + token + " was revoked",
+                commands.node(1).standing().cause());
     }
 
     @Test

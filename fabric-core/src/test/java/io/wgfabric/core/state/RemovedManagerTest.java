@@ -31,9 +31,9 @@ class RemovedManagerTest {
         joinAndRemove(3, Role.PEER);
         State restored = Codec.decodeState(Codec.encode(commands.state));
         assertEquals(commands.state, restored);
-        assertTrue(restored.removedManagers().containsKey(NodeId.of(2)));
-        assertFalse(restored.removedManagers().containsKey(NodeId.of(1)));
-        assertFalse(restored.removedManagers().containsKey(NodeId.of(3)), "a peer never replicated");
+        assertTrue(restored.removed().managers().containsKey(NodeId.of(2)));
+        assertFalse(restored.removed().managers().containsKey(NodeId.of(1)));
+        assertFalse(restored.removed().managers().containsKey(NodeId.of(3)), "a peer never replicated");
     }
 
     @Test
@@ -42,8 +42,9 @@ class RemovedManagerTest {
         for (int i = 0; i <= Limits.REMOVED_MANAGERS; i++) {
             joinAndRemove(10 + i, Role.MGMT);
         }
-        assertEquals(Limits.REMOVED_MANAGERS, commands.state.removedManagers().size());
-        assertFalse(commands.state.removedManagers().containsKey(NodeId.of(10)));
-        assertTrue(commands.state.removedManagers().containsKey(NodeId.of(11)));
+        assertEquals(
+                Limits.REMOVED_MANAGERS, commands.state.removed().managers().size());
+        assertFalse(commands.state.removed().managers().containsKey(NodeId.of(10)));
+        assertTrue(commands.state.removed().managers().containsKey(NodeId.of(11)));
     }
 }

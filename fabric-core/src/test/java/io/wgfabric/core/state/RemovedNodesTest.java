@@ -82,7 +82,7 @@ class RemovedNodesTest {
         assertEquals(List.of(), shown());
         commands.now = commands.now.plusMillis(1);
         commands.apply(SYSTEM, new Command.RemoveNode(NodeId.of(2), "broken")).orThrow();
-        assertEquals(1, commands.state.removedNodes().order().size());
+        assertEquals(1, commands.state.removed().nodes().order().size());
     }
 
     @Test

@@ -145,7 +145,7 @@ class SameLogSameStateTest {
         if (node.isPending()) {
             return new Command.ApproveNode(node.id());
         }
-        Instant until = node.stateUntil();
+        Instant until = node.standing().until();
         return until == null ? new Command.ReleaseNode(node.id()) : new Command.EndQuarantine(node.id(), until);
     }
 
@@ -188,9 +188,9 @@ class SameLogSameStateTest {
         assertEquals(addresses, state.addresses().leases().keySet(), at);
         state.addresses().reserved().forEach((address, name) -> {
             NodeId holder = state.addresses().leases().get(address);
-            assertTrue(holder == null || holder.equals(state.names().get(name)), at);
+            assertTrue(holder == null || holder.equals(state.members().names().get(name)), at);
         });
-        assertEquals(keys, state.keys().keySet(), at);
+        assertEquals(keys, state.members().keys().keySet(), at);
         assertTrue(!(rekeysSpare && usesSpare), "a spare plane gets a key while it may carry a pair: " + at);
         for (Token token : state.tokens().values()) {
             assertTrue(token.uses() == 0 || token.used() <= token.uses(), at);

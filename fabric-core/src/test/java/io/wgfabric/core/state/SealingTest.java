@@ -76,10 +76,10 @@ class SealingTest {
     }
 
     private Reason refusal(Command command) {
-        Sealing before = machine.state.sealing();
+        Sealing before = machine.state.keyring().sealing();
         Reason reason = reasonOf(machine.apply(ADMIN, command));
-        assertEquals(before, machine.state.sealing());
-        assertEquals(ANY, machine.state.secrets().get("token-key"));
+        assertEquals(before, machine.state.keyring().sealing());
+        assertEquals(ANY, machine.state.keyring().secrets().get("token-key"));
         return reason;
     }
 
@@ -89,9 +89,10 @@ class SealingTest {
                 List.of(new Event.SealingKeyRotated(2)),
                 machine.apply(ADMIN, rotation(2, 1, 2)).orThrow().events());
 
-        assertEquals(2, machine.state.sealing().generation());
-        assertEquals(2, machine.state.sealing().wrapped().size());
-        assertEquals(secrets("token-key", "authority-key"), machine.state.secrets());
+        assertEquals(2, machine.state.keyring().sealing().generation());
+        assertEquals(2, machine.state.keyring().sealing().wrapped().size());
+        assertEquals(
+                secrets("token-key", "authority-key"), machine.state.keyring().secrets());
         machine.apply(ADMIN, rotation(3, 1, 2)).orThrow();
     }
 

@@ -45,7 +45,7 @@ class SigningTest {
     }
 
     private void expect(int oldest, int used, int newest) {
-        SigningKeys keys = machine.state.signing().getOrDefault(SigningKey.TOKEN, SigningKeys.FIRST);
+        SigningKeys keys = machine.state.keyring().signing().getOrDefault(SigningKey.TOKEN, SigningKeys.FIRST);
         assertEquals(new SigningKeys(oldest, used, newest, keys.since()), keys);
     }
 
@@ -55,10 +55,11 @@ class SigningTest {
         expect(1, 1, 2);
         machine.apply(SYSTEM, use(2)).orThrow();
         expect(1, 2, 2);
-        assertTrue(machine.state.secrets().containsKey("token-key-2"));
+        assertTrue(machine.state.keyring().secrets().containsKey("token-key-2"));
         machine.apply(SYSTEM, retire(1)).orThrow();
         expect(2, 2, 2);
-        assertEquals("[token-key-2]", machine.state.publicKeys().keySet().toString());
+        assertEquals(
+                "[token-key-2]", machine.state.keyring().publicKeys().keySet().toString());
         machine.apply(ADMIN, rotate(3)).orThrow();
         expect(2, 2, 3);
     }
@@ -71,7 +72,7 @@ class SigningTest {
         machine.apply(ADMIN, rotate(3)).orThrow();
         machine.apply(SYSTEM, use(3)).orThrow();
 
-        assertEquals("[token-key-3]", machine.state.secrets().keySet().toString());
+        assertEquals("[token-key-3]", machine.state.keyring().secrets().keySet().toString());
     }
 
     @Test
@@ -121,7 +122,7 @@ class SigningTest {
                     Reason.INVALID,
                     reasonOf(machine.apply(ADMIN, new Command.RotateSigningKey(SigningKey.TOKEN, 2, 1, ANY, wrong))));
         }
-        assertFalse(machine.state.secrets().containsKey("token-key-2"));
+        assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
     }
 
     @Test

@@ -115,7 +115,7 @@ class TimeTest {
         }
         machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "five days", Duration.ofDays(5)))
                 .orThrow();
-        Instant until = Objects.requireNonNull(machine.node(2).stateUntil());
+        Instant until = Objects.requireNonNull(machine.node(2).standing().until());
         machine.now = Instant.parse("2076-01-01T00:00:00Z");
         TokenId after = machine.token(2, Role.PEER, 1);
         machine.apply(SYSTEM, machine.createTokenFor(3, Address.parse("10.0.0.77")))
@@ -141,15 +141,15 @@ class TimeTest {
         assertEquals(Token.State.VALID, stateOf(after));
         assertEquals(machine.now.plus(HOUR), machine.token(after).expires());
         Node cut = machine.node(1);
-        assertEquals(machine.now, cut.stateSince());
-        assertEquals(machine.now.plus(HOUR.multipliedBy(2)), cut.stateUntil());
+        assertEquals(machine.now, cut.standing().since());
+        assertEquals(machine.now.plus(HOUR.multipliedBy(2)), cut.standing().until());
         assertTrue(machine.state.addresses().resting().values().stream()
                 .noneMatch(rest -> rest.until().isAfter(machine.now.plus(HOUR))));
         assertEquals(machine.state, Codec.decodeState(Codec.encode(machine.state)));
         machine.now = machine.now.plus(HOUR);
         machine.token(4, Role.PEER, 1);
         assertEquals(Token.State.EXPIRED, stateOf(before));
-        assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().stateUntil());
+        assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().standing().until());
     }
 
     @Test

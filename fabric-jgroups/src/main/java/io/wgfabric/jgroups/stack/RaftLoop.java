@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The raft thread: takes what is in the mailbox as one batch, steps the core, and has the effects carried out, with one
  * append and one sync for the batch. Any error ends it for good.
  */
-final class RaftLoop implements Runnable, Carrier.Surroundings {
+final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());
     /** The size of a snapshot's pieces in bytes: small enough for heartbeats to pass in between on a slow line. */
     private static final int CHUNK_BYTES = 1 << 18;
@@ -56,7 +56,7 @@ final class RaftLoop implements Runnable, Carrier.Surroundings {
     private final String self;
     private final RaftCore core;
     private final WriteAheadLog wal;
-    private final Carrier carrier;
+    private final EffectRunner runner;
     private final Mailbox mailbox;
     private final Network network;
     private final Requests requests;
@@ -80,7 +80,7 @@ final class RaftLoop implements Runnable, Carrier.Surroundings {
         this.self = self;
         this.core = core;
         this.wal = wal;
-        this.carrier = new Carrier(wal, CHUNK_BYTES, this);
+        this.runner = new EffectRunner(wal, CHUNK_BYTES, this);
         this.mailbox = mailbox;
         this.network = network;
         this.requests = requests;
@@ -148,7 +148,7 @@ final class RaftLoop implements Runnable, Carrier.Surroundings {
     }
 
     private long carryOut(Effects effects) throws IOException {
-        return carrier.carryOut(effects, core.commit());
+        return runner.carryOut(effects, core.commit());
     }
 
     @Override

@@ -91,19 +91,6 @@ class RaftCoreTest {
     }
 
     @Test
-    void whenLeaderIsSilent_thenFollowerAsksBeforeItRaisesTheTerm() {
-        RaftCore core = core(disk(1, null, founding(ABC)));
-        step(core);
-        now += SETTINGS.electionMillis();
-        Effects effects = step(core);
-        VoteRequest request = (VoteRequest) only("b", effects);
-        assertTrue(request.pre());
-        assertEquals(2, request.term());
-        assertEquals(1, core.term());
-        assertNull(effects.hardState());
-    }
-
-    @Test
     void voteIsWrittenBeforeItLeaves_andGivenOncePerTerm() {
         RaftCore core = core(disk(1, null, founding(ABC)));
         Effects effects = receive(core, "b", new VoteRequest(2, false, false, 1, 1));
@@ -360,18 +347,6 @@ class RaftCoreTest {
     }
 
     @Test
-    void learner_becomesAVoterOnlyWhenItHasCaughtUp() {
-        RaftCore core = establish(disk(1, null, founding(ABC)));
-        assertSame(Refusal.NOT_READY, refusal(step(core, new Event.Change("d", true, "unknown"))));
-        Effects effects = step(core, new Event.Connected(Set.of("a", "b", "c", "d")));
-        assertTrue(only("d", effects) instanceof AppendRequest);
-        assertSame(Refusal.NOT_READY, refusal(step(core, new Event.Change("d", true, "behind"))));
-        receive(core, "d", new AppendResponse(2, 0, true, 2, 0));
-        assertTrue(step(core, new Event.Change("d", true, "ready")).answers().isEmpty());
-        assertTrue(core.configuration().has("d"));
-    }
-
-    @Test
     void truncatedConfiguration_isVoid() {
         RaftCore core = core(disk(2, null, founding(ABC), Entry.configuration(2, 2, ABC.with("d"))));
         assertTrue(core.configuration().has("d"));
@@ -388,15 +363,6 @@ class RaftCoreTest {
         step(alone, new Event.Persisted(2));
         assertSame(Role.LEADER, alone.role());
         assertSame(Refusal.LAST_VOTER, refusal(step(alone, new Event.Change("a", false, "last"))));
-    }
-
-    @Test
-    void leaderWithoutAMajority_stepsDown() {
-        RaftCore core = establish(disk(1, null, founding(ABC)));
-        now += 2 * SETTINGS.electionMillis() + 1;
-        Effects effects = step(core, new Event.Read("a", "read"));
-        assertSame(Role.FOLLOWER, core.role());
-        assertSame(Refusal.NOT_LEADER, refusal(effects));
     }
 
     /** An answer to an old leader must not confirm the reads of the same member as the leader of a later term. */

@@ -4,10 +4,10 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.DnsRecord;
 import io.wgfabric.api.NodeName;
+import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -82,7 +82,7 @@ final class DnsCommand {
                 throw new IllegalArgumentException(
                         target + " makes a record of type " + record.type() + ", not " + type);
             }
-            JsonNode dns = call("POST", "/records", Map.of("name", name, "target", target));
+            JsonNode dns = call("POST", "/records", new Bodies.NewRecord(record.name(), target));
             printer.print(dns, () -> full(name, dns) + " is " + target + " on all nodes.\n");
             return 0;
         }
@@ -121,8 +121,9 @@ final class DnsCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode dns =
-                    domain.isEmpty() ? call("GET", "", null) : call("PUT", "/domain", Map.of("domain", domain.get(0)));
+            JsonNode dns = domain.isEmpty()
+                    ? call("GET", "", null)
+                    : call("PUT", "/domain", new Bodies.NewDomain(domain.get(0)));
             printer.print(dns, () -> dns.path("domain").asString() + "\n");
             return 0;
         }

@@ -6,6 +6,7 @@ import io.wgfabric.javalin.doctor.Finding.Result;
 import io.wgfabric.javalin.doctor.PairChecks;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -74,7 +75,9 @@ final class DoctorCommand implements Callable<Integer> {
 
     static String text(List<Finding> findings) {
         Table table = new Table("CHECK", "RESULT", "WHAT TO DO").within(WIDTH);
-        for (Finding finding : findings) {
+        // Checks go from the machine outwards, so the first one that fails is the likely cause of the others.
+        Comparator<Finding> worstFirst = Comparator.comparing(Finding::result).reversed();
+        for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
                     finding.check(),
                     switch (finding.result()) {

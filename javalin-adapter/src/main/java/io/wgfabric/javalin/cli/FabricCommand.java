@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.javalin.Version;
+import io.wgfabric.core.wire.Version;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -157,6 +157,14 @@ public final class FabricCommand {
     }
 
     public static void main(String[] arguments) {
-        System.exit(commandLine(arguments).execute(arguments));
+        int status = commandLine(arguments).execute(arguments);
+        // Before Java ends it waits 0.3 s for a thread in native code, and the HTTP client of Java 17 cannot be closed.
+        // A node's own clients stay, since it may say good-bye on its way out.
+        if (arguments.length < 2 || !List.of("init", "join", "run").contains(arguments[1])) {
+            Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().endsWith("-SelectorManager"))
+                    .forEach(Thread::interrupt);
+        }
+        System.exit(status);
     }
 }

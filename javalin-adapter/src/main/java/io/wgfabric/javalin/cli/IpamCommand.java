@@ -5,9 +5,9 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -99,7 +99,7 @@ final class IpamCommand {
         @Override
         public Integer call() throws IOException {
             NodeName node = new NodeName(name);
-            JsonNode row = call("POST", "reservations", Map.of("address", address.toString(), "name", node.text()));
+            JsonNode row = call("POST", "reservations", new Bodies.NewReservation(address, node));
             printer.print(row, () -> "Address " + address + " is reserved for node " + node + ".\n");
             return 0;
         }
@@ -140,7 +140,7 @@ final class IpamCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode added = call("POST", "pools", Map.of("pool", String.valueOf(pool)));
+            JsonNode added = call("POST", "pools", new Bodies.NewPool(pool));
             printer.print(
                     added,
                     () -> "Pool " + pool + " is added; it has "

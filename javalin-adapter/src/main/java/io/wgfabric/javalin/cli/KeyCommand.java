@@ -1,9 +1,9 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.SigningKey;
+import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -97,7 +97,7 @@ final class KeyCommand {
             }
             confirmation.require("Believe nothing any more that the old " + key.text() + " key signed?");
             JsonNode row =
-                    managers.call("POST", "/v1/signing-keys/" + key.text() + "/retire", Map.of("generation", old));
+                    managers.call("POST", "/v1/signing-keys/" + key.text() + "/retire", new Bodies.Retirement(old));
             printer.print(row, () -> "Only key " + row.path("used").asInt() + " is believed.\n");
             return 0;
         }

@@ -1,10 +1,9 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Topology;
+import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -109,7 +108,7 @@ final class MeshCommand {
         @Override
         public Integer call() throws IOException {
             boolean policy = topology != null || rotateEvery != null;
-            Map<String, Object> preshared = presharedKeys == null ? null : Map.of("on", presharedKeys == Switch.ON);
+            Bodies.OnOrOff preshared = presharedKeys == null ? null : new Bodies.OnOrOff(presharedKeys == Switch.ON);
             if (policy && preshared != null) {
                 var unused = setPolicy();
             }
@@ -120,14 +119,10 @@ final class MeshCommand {
 
         private JsonNode setPolicy() throws IOException {
             JsonNode before = managers.call("GET", PATH, null);
-            Map<String, Object> wanted = new LinkedHashMap<>();
-            wanted.put("topology", topology == null ? before.path("topology").asString() : topology.text());
+            String wanted = topology == null ? before.path("topology").asString() : topology.text();
             JsonNode age = before.path("rotateEverySeconds");
             long seconds = rotateEvery == null ? age.asLong(0) : rotateEvery.toSeconds();
-            if (seconds > 0) {
-                wanted.put("rotateEverySeconds", seconds);
-            }
-            return managers.call("PUT", PATH, wanted);
+            return managers.call("PUT", PATH, new Bodies.NewPolicy(wanted, seconds > 0 ? seconds : null));
         }
     }
 

@@ -3,12 +3,13 @@ package io.wgfabric.javalin.cli;
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -145,11 +146,7 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("reason", reason);
-            if (period != null) {
-                body.put("seconds", period.toSeconds());
-            }
+            Bodies.Reason body = new Bodies.Reason(reason, period == null ? null : period.toSeconds());
             JsonNode row = call("POST", node, "/quarantine", body);
             String until =
                     period == null ? "" : " until " + row.path("statusUntil").asString();
@@ -253,7 +250,7 @@ final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             NodeName wanted = new NodeName(name);
-            JsonNode row = call("PUT", node, "/name", Map.of("name", wanted.text()));
+            JsonNode row = call("PUT", node, "/name", new Bodies.NewName(wanted));
             printer.print(row, () -> "Node " + node + " is named " + wanted + " now.\n");
             return 0;
         }
@@ -305,7 +302,7 @@ final class NodeCommand {
                                 + " a tag, and -TAG to take away one that it has");
                     }
                 }
-                row = call("PUT", node, "/tags", Map.of("tags", tags));
+                row = call("PUT", node, "/tags", new Bodies.Tags(tags));
             }
             JsonNode now = row;
             printer.print(now, () -> "Node " + name(now) + " has the tags " + Cells.joined(now.path("tags")) + ".\n");
@@ -328,7 +325,7 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("PUT", node, "/hub", Map.of("hub", !off));
+            JsonNode row = call("PUT", node, "/hub", new Bodies.HubOrNot(!off));
             printer.print(row, () -> "Node " + name(row) + (off ? " is no hub.\n" : " is a hub.\n"));
             return 0;
         }
@@ -359,7 +356,13 @@ final class NodeCommand {
         public Integer call() throws IOException {
             JsonNode row = approved == null
                     ? call("GET", node, "", null)
-                    : call("PUT", node, "/routes", Map.of("networks", networks(approved)));
+                    : call(
+                            "PUT",
+                            node,
+                            "/routes",
+                            new Bodies.Networks(networks(approved).stream()
+                                    .map(Prefix::parse)
+                                    .toList()));
             printer.print(row, () -> routes(row));
             return 0;
         }

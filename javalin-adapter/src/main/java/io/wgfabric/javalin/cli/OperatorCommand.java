@@ -6,13 +6,12 @@ import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.api.Operator.Access;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.javalin.rest.OperatorCreated;
+import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.OperatorCreated;
 import io.wgfabric.javalin.server.OperatorFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -77,11 +76,7 @@ final class OperatorCommand {
                 throw new IOException(out + " exists already; name another file");
             }
             OperatorCredential credential = OperatorCredential.generate();
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("id", credential.id());
-            body.put("name", name);
-            body.put("access", access.text());
-            body.put("secretHash", credential.hash());
+            Bodies.NewOperator body = new Bodies.NewOperator(credential.id(), name, access.text(), credential.hash());
             OperatorCreated created =
                     Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), OperatorCreated.class);
             OperatorFile file =

@@ -10,6 +10,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
+import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.JoinAnswer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
@@ -368,13 +368,10 @@ final class PeerCommand {
             if (!withdraw && !offered.isEmpty()) {
                 requireAllApproved(store, identity, offered);
             }
-            NodeClients.of(store)
-                    .call(
-                            "PUT",
-                            "/v1/nodes/" + identity.node() + "/offered-routes",
-                            Map.of("networks", offered),
-                            String.class);
-            store.host().saveOffered(offered.stream().map(Prefix::parse).toList());
+            Bodies.Networks body =
+                    new Bodies.Networks(offered.stream().map(Prefix::parse).toList());
+            NodeClients.of(store).call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
+            store.host().saveOffered(body.networks());
             if (offered.isEmpty()) {
                 place.out().println(identity.name() + " offers no network.");
             }

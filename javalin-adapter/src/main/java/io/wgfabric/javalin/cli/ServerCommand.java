@@ -8,8 +8,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.TokenIssuer.Issued;
-import io.wgfabric.core.TokenIssuer.Wish;
-import io.wgfabric.javalin.rest.TokenCreated;
+import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.TokenRow;
 import io.wgfabric.javalin.server.AgentMesh;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
@@ -23,7 +23,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -206,12 +205,12 @@ final class ServerCommand {
             Issued manager = issue(server, Role.MGMT, Limits.MANAGERS - 1);
             out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
             out.println();
-            out.println("    " + TokenCreated.joinCommand(Role.PEER, peer.text()));
+            out.println("    " + TokenRow.joinCommand(Role.PEER, peer.text()));
             out.println();
             out.println("Add a manager, up to " + manager.token().uses() + " until "
                     + manager.token().expires() + "; two more let any one fail:");
             out.println();
-            out.println("    " + TokenCreated.joinCommand(Role.MGMT, manager.text()));
+            out.println("    " + TokenRow.joinCommand(Role.MGMT, manager.text()));
         }
 
         private static Issued issue(FabricServer server, Role role, int uses) {
@@ -219,7 +218,7 @@ final class ServerCommand {
                     .issue(
                             Actor.system("init"),
                             new RequestId(UUID.randomUUID().toString()),
-                            new Wish(role, FIRST_TTL, uses, Collections.emptySortedSet(), null, false))
+                            NewToken.of(role, FIRST_TTL, uses))
                     .toCompletableFuture()
                     .join();
         }

@@ -4,13 +4,12 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
+import io.wgfabric.core.wire.NewToken;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -150,24 +149,17 @@ final class TokenCommand {
 
         @Override
         public Integer call() throws IOException {
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("role", role.text());
-            body.put("ttlSeconds", ttl.toSeconds());
-            body.put("uses", uses);
-            body.put("tags", tags);
-            body.put("ephemeral", ephemeral);
-            if (address != null) {
-                body.put("address", address);
-            }
-            if (grace != null) {
-                body.put("graceSeconds", grace.toSeconds());
-            }
-            if (notBefore != null) {
-                body.put("notBefore", notBefore);
-            }
-            if (needsApproval) {
-                body.put("needsApproval", true);
-            }
+            Long away = grace == null ? null : grace.toSeconds();
+            NewToken body = new NewToken(
+                    role.text(),
+                    ttl.toSeconds(),
+                    uses,
+                    tags,
+                    address,
+                    ephemeral,
+                    notBefore,
+                    needsApproval ? true : null,
+                    away);
             JsonNode token = managers.call("POST", "/v1/tokens", body);
             printer.print(token, () -> text(token));
             return 0;

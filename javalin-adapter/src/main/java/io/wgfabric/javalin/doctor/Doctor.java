@@ -151,6 +151,7 @@ public final class Doctor {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
                 add(NodeChecks.wire(
                         new Wire(name, HostProbe.hasInterface(name), port, HostProbe.isUdpTaken(port)), place.start()));
+                way(node, identity);
             }
         } catch (IOException | RuntimeException e) {
             add(Finding.failed("node", "its files cannot be read", String.valueOf(e.getMessage())));
@@ -214,7 +215,6 @@ public final class Doctor {
             standing(place, identity, way.client());
         }
         if (identity.interfaceName() != null) {
-            way(node, identity);
             neighbours(sights);
             paths(identity.interfaceName(), sights);
         }

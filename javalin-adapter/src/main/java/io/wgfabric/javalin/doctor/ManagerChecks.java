@@ -6,6 +6,7 @@ import static io.wgfabric.javalin.doctor.Finding.warning;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.wire.NodeRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -262,13 +263,17 @@ final class ManagerChecks {
      */
     static Finding standing(JsonNode row, String start) {
         String name = row.path("name").asString("");
+        String cause = row.path("cause").asString("");
         return switch (row.path("status").asString("")) {
-            case "online" -> ok("node", name + " is online");
+            case "online" ->
+                cause.startsWith(NodeRow.Status.TWICE)
+                        ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
+                        : ok("node", name + " is online");
             case "pending" -> warning("node", name + " waits for approval", "fabric node approve " + name);
             case "quarantined" ->
                 failed(
                         "node",
-                        name + " is in quarantine: " + row.path("cause").asString(""),
+                        name + " is in quarantine: " + cause,
                         "when that is settled, fabric node release " + name);
             case "suspect" -> warning("node", name + " has not been heard for a while", "look at its log");
             default -> failed("node", "the managers do not hear " + name, "start it: " + start);

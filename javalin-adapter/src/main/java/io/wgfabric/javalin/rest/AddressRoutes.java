@@ -8,6 +8,10 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.PoolUse;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.core.wire.AddressRow;
+import io.wgfabric.core.wire.Bodies.NewPool;
+import io.wgfabric.core.wire.Bodies.NewReservation;
+import io.wgfabric.core.wire.Page;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -17,13 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** The routes for address pools and their addresses. */
 final class AddressRoutes {
     private static final int MAX_LIMIT = 1_000;
-
-    /** The body of {@code POST /v1/ipam/pools}. */
-    record NewPool(@Nullable Prefix pool) {}
-
-    /** The body of {@code POST /v1/ipam/reservations}. */
-    record NewReservation(
-            @Nullable Address address, @Nullable NodeName name) {}
 
     private final Core core;
     private final Answers answers;

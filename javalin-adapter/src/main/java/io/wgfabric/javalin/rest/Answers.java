@@ -6,6 +6,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.wire.Page;
 import io.wgfabric.core.wire.ProblemType;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,10 +8,10 @@ import java.security.cert.X509Certificate;
 
 /** The route by which a member gets its next certificate. */
 final class CertificateRoute {
-    private final CertificateIssuer desk;
+    private final CertificateIssuer issuer;
 
     CertificateRoute(Core core) {
-        desk = new CertificateIssuer(core.keyring(), core.clock());
+        issuer = new CertificateIssuer(core.keyring(), core.clock());
     }
 
     void renew(Context ctx) {
@@ -21,7 +21,7 @@ final class CertificateRoute {
             throw new IllegalStateException("a member was recognised without its certificate");
         }
         ctx.header("Cache-Control", "no-store");
-        Answers.json(ctx, 200, desk.renew(node(ctx), chain[0].getPublicKey(), request.certificateRequest()));
+        Answers.json(ctx, 200, issuer.renew(node(ctx), chain[0].getPublicKey(), request.certificateRequest()));
     }
 
     private static Node node(Context ctx) {

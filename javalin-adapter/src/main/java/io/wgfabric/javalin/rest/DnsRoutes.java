@@ -9,39 +9,16 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.core.wire.Bodies.NewDomain;
+import io.wgfabric.core.wire.Bodies.NewRecord;
+import io.wgfabric.core.wire.Replies.DnsAnswer;
+import io.wgfabric.core.wire.Replies.NameRow;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The routes for the names by which nodes are found. */
 final class DnsRoutes {
-
-    /**
-     * The answer to {@code GET /v1/dns}.
-     *
-     * @param domain the domain that follows each name
-     */
-    record DnsAnswer(
-            String domain, List<NameRow> names, @Nullable Boolean stale) {}
-
-    /** @param node whether the name is a node's own */
-    record NameRow(NodeName name, String type, String target, boolean node) {}
-
-    /** The body of {@code POST /v1/dns/records}. */
-    record NewRecord(NodeName name, String target) {
-        NewRecord {
-            Objects.requireNonNull(name);
-            Objects.requireNonNull(target);
-        }
-    }
-
-    /** The body of {@code PUT /v1/dns/domain}. */
-    record NewDomain(String domain) {
-        NewDomain {
-            Objects.requireNonNull(domain);
-        }
-    }
 
     private final Core core;
     private final Answers answers;

@@ -207,7 +207,7 @@ final class Doorkeeper {
 
     /** Returns when an operator last let in a node that had joined before; an instant long ago if none did. */
     private static Instant letIn(Node node) {
-        return node.stateSince().isAfter(node.joined()) ? node.stateSince() : Instant.EPOCH;
+        return node.standing().since().isAfter(node.joined()) ? node.standing().since() : Instant.EPOCH;
     }
 
     /**

@@ -99,10 +99,10 @@ final class FabricMetrics implements AutoCloseable {
         gauge(
                 "fabric.clock.offset.seconds",
                 "How far the clock of this manager is ahead of the others'",
-                c -> c.fabric().clock().ahead().map(TimeRow::seconds).orElse(0.0));
+                c -> c.fabric().clock().ahead().map(StatusRoutes::seconds).orElse(0.0));
         gauge("fabric.time.ahead.seconds", "How far the cluster's time is ahead of its managers' clocks", c -> {
             Instant agreed = c.fabric().clock().agreed().orElse(null);
-            return TimeRow.seconds(TimeRow.ahead(c.fabric().view(), agreed));
+            return StatusRoutes.seconds(StatusRoutes.ahead(c.fabric().view(), agreed));
         });
         gauge(
                 "fabric.nodes.open",

@@ -6,18 +6,12 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Limits;
-import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
-import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Token;
@@ -25,21 +19,25 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.wire.Bodies.HubOrNot;
+import io.wgfabric.core.wire.Bodies.Networks;
+import io.wgfabric.core.wire.Bodies.NewKey;
+import io.wgfabric.core.wire.Bodies.NewName;
+import io.wgfabric.core.wire.Bodies.Reach;
+import io.wgfabric.core.wire.Bodies.Reason;
+import io.wgfabric.core.wire.Bodies.Tags;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.NodeRow;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -50,51 +48,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes for members, used by operators and by the nodes themselves. */
 final class NodeRoutes {
-    /** The body of {@code POST /v1/nodes/ID/keys}: the new key of a plane that is being rotated. */
-    record NewKey(Plane plane, PublicKey key) {
-        NewKey {
-            Objects.requireNonNull(plane);
-            Objects.requireNonNull(key);
-        }
-    }
-
-    /** The body of {@code PUT /v1/nodes/ID/reach}: the places where a node is reached now. */
-    record Reach(NodeEndpoints endpoints, @Nullable ManagerServices services) {
-        Reach {
-            Objects.requireNonNull(endpoints);
-        }
-    }
-
-    /**
-     * The body of {@code POST /v1/nodes/ID/quarantine}.
-     *
-     * @param seconds the time after which it ends by itself; if left out, it lasts until the node is released
-     */
-    record Reason(String reason, @Nullable Long seconds) {}
-
-    /** The body of {@code PUT /v1/nodes/ID/hub}. */
-    record HubOrNot(boolean hub) {}
-
-    /** The body of {@code PUT /v1/nodes/ID/name}. */
-    record NewName(NodeName name) {
-        NewName {
-            Objects.requireNonNull(name);
-        }
-    }
-
-    /** The body of {@code PUT /v1/nodes/ID/tags}: always all tags of the node. */
-    record Tags(SortedSet<String> tags) {
-        Tags {
-            tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
-        }
-    }
-
-    /** The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}: always all networks. */
-    record Networks(List<Prefix> networks) {
-        Networks {
-            networks = List.copyOf(networks);
-        }
-    }
 
     /** The changes that a node may make to what it says of itself: at once, and then in each second. */
     static final int CHANGES = 20;
@@ -135,13 +88,13 @@ final class NodeRoutes {
                 ? Stream.concat(
                                 members,
                                 view.removedNodes().stream()
-                                        .map(removed -> new Listed(removed.id(), () -> NodeRow.of(removed))))
+                                        .map(removed -> new Listed(removed.id(), () -> NodeRows.of(removed))))
                         .sorted(Comparator.comparing(Listed::id))
                 : members;
     }
 
     private NodeRow row(Node node, @Nullable Boolean stale) {
-        return NodeRow.of(node, core, stale);
+        return NodeRows.of(node, core, stale);
     }
 
     void show(Context ctx) {
@@ -151,7 +104,7 @@ final class NodeRoutes {
                 answers.newestFor(ctx),
                 read -> removed(read.view(), named)
                         .filter(removed -> Answers.flag(ctx, "all"))
-                        .map(NodeRow::of)
+                        .map(NodeRows::of)
                         .orElseGet(() -> row(find(read.view(), named), read.staleMark())));
     }
 

@@ -1,48 +1,28 @@
 package io.wgfabric.javalin.rest;
 
 import io.javalin.http.Context;
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.wire.Bodies.NewOperator;
+import io.wgfabric.core.wire.OperatorCreated;
+import io.wgfabric.core.wire.OperatorRow;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /** The routes for operators. */
 final class OperatorRoutes {
-
-    /**
-     * The body of {@code POST /v1/operators}. The caller has made the credential and keeps its secret, so a repeat
-     * through another manager is the same request.
-     *
-     * @param access {@code viewer}, {@code operator} or {@code admin}
-     * @param secretHash SHA-256 of the secret's 32 bytes
-     */
-    record NewOperator(
-            @Nullable OperatorId id,
-            @Nullable String name,
-            @Nullable String access,
-            @Nullable Bytes secretHash) {
-
-        Operator operator() {
-            if (id == null || name == null || access == null || secretHash == null) {
-                throw Answers.invalid("a new operator needs id, name, access and secretHash");
-            }
-            try {
-                return new Operator(id, name, Access.parse(access), secretHash);
-            } catch (IllegalArgumentException e) {
-                throw Answers.invalid(String.valueOf(e.getMessage()));
-            }
-        }
-    }
 
     private final Core core;
     private final Answers answers;
@@ -53,14 +33,14 @@ final class OperatorRoutes {
     }
 
     void create(Context ctx) {
-        Operator operator = Answers.body(ctx, NewOperator.class).operator();
+        Operator operator = operator(Answers.body(ctx, NewOperator.class));
         answers.later(
                 ctx,
                 core.fabric().submit(Answers.caller(ctx).actor(), Answers.requestId(ctx), new CreateOperator(operator)),
                 201,
                 outcome -> {
                     outcome.orThrow();
-                    return OperatorCreated.of(operator, core.fabric().view(), core.keyring());
+                    return created(operator, core.fabric().view(), core.keyring());
                 });
     }
 
@@ -104,5 +84,28 @@ final class OperatorRoutes {
                 .findFirst()
                 .orElseThrow(() -> new RejectedException(new Rejection(
                         Reason.OPERATOR_UNKNOWN, "no operator has this id or name; see 'fabric operator list'")));
+    }
+
+    private static Operator operator(NewOperator body) {
+        try {
+            return body.operator();
+        } catch (IllegalArgumentException e) {
+            throw Answers.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static OperatorCreated created(Operator operator, FabricView view, ClusterKeyring keyring) {
+        return new OperatorCreated(
+                operator.id(),
+                operator.name(),
+                operator.access().text(),
+                keyring.cluster(),
+                view.managers().stream()
+                        .filter(Node::isActive)
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerServices::api)
+                        .toList(),
+                Certificates.encode(keyring.authority().certificate()));
     }
 }

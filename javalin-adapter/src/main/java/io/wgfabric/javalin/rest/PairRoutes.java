@@ -4,11 +4,11 @@ import io.javalin.http.Context;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
 import io.wgfabric.core.wire.PairReport;
+import io.wgfabric.core.wire.Replies.NodePairs;
+import io.wgfabric.core.wire.Replies.PairRow;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** The routes that tell how nodes reach each other. This comes from heartbeats, and no majority confirms it. */
 final class PairRoutes {
@@ -17,25 +17,6 @@ final class PairRoutes {
 
     private static final String DIRECT = "direct";
     private static final String RELAYED = "relayed";
-
-    /**
-     * A pair as one of its ends tells of it.
-     *
-     * @param node the other end
-     * @param path {@code direct} or {@code relayed}
-     * @param via the node that forwards between the two; absent if they are direct
-     * @param handshakeSeconds how long ago the newest handshake of the two was; absent if there was none, and for
-     *     relayed pairs
-     */
-    record PairRow(
-            NodeId node,
-            NodeName name,
-            String path,
-            @Nullable NodeName via,
-            @Nullable Long handshakeSeconds) {}
-
-    /** All pairs of a node, in a short form. */
-    record NodePairs(NodeId node, List<PairReport> pairs) {}
 
     private final Core core;
     private final Answers answers;

@@ -9,7 +9,6 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeName;
 import io.wgfabric.api.PolicyVersion;
 import io.wgfabric.api.Ports;
 import io.wgfabric.api.Prefix;
@@ -17,7 +16,12 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Selector;
 import io.wgfabric.core.access.Party;
 import io.wgfabric.core.access.PolicyCheck;
-import java.time.Instant;
+import io.wgfabric.core.wire.Replies.Explanation;
+import io.wgfabric.core.wire.Replies.PolicyAnswer;
+import io.wgfabric.core.wire.Replies.PolicyEffect;
+import io.wgfabric.core.wire.Replies.Unfiltered;
+import io.wgfabric.core.wire.Replies.VersionRow;
+import io.wgfabric.core.wire.Replies.Versions;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,59 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes for the access policy. */
 final class PolicyRoutes {
-
-    /**
-     * The answer to {@code GET /v1/policy}.
-     *
-     * @param version absent if there never was a policy
-     * @param policy absent for none: every node reaches every other
-     * @param unfiltered the nodes that let in more than it says
-     */
-    record PolicyAnswer(
-            @Nullable Integer version,
-            @Nullable Instant since,
-            @Nullable String by,
-            @Nullable AccessPolicy policy,
-            List<Unfiltered> unfiltered,
-            @Nullable Boolean stale) {}
-
-    /** @param why why the node does not keep to the policy */
-    record Unfiltered(NodeName name, String why) {}
-
-    /** @param rules the number of rules; absent if there was no policy, and every node reached every other */
-    record VersionRow(
-            int version,
-            Instant since,
-            String by,
-            @Nullable Integer rules,
-            @Nullable AccessPolicy policy) {}
-
-    /** The answer to {@code GET /v1/policy/versions}: the newest versions, with the oldest of them first. */
-    record Versions(List<VersionRow> versions) {}
-
-    /**
-     * The effect that a policy would have.
-     *
-     * @param failures the tests that it does not pass; such a policy is refused
-     * @param pairs the number of pairs of nodes, counted in each direction
-     * @param closed the number of pairs for which it closes something that is open; absent if there are too many to
-     *     compare
-     * @param opened the number of pairs for which it opens something that is closed
-     */
-    record PolicyEffect(
-            int rules,
-            int tests,
-            List<String> failures,
-            @Nullable Long pairs,
-            @Nullable Long closed,
-            @Nullable Long opened) {}
-
-    /**
-     * The answer to {@code GET /v1/policy/explain}.
-     *
-     * @param rule the rule that opens it, counted from 1; absent if none does, or there is no policy
-     */
-    record Explanation(boolean open, String why, @Nullable Integer rule) {}
 
     /** The policy that has the same effect as none. */
     private static final AccessPolicy OPEN =

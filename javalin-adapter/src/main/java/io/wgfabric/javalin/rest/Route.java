@@ -2,6 +2,7 @@ package io.wgfabric.javalin.rest;
 
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
+import io.wgfabric.core.wire.Page;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;

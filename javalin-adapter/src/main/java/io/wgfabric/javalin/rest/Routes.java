@@ -24,15 +24,25 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.PoolUse;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.AddressRow;
+import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.NodeRow;
+import io.wgfabric.core.wire.OperatorCreated;
+import io.wgfabric.core.wire.OperatorRow;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.javalin.Version;
+import io.wgfabric.core.wire.Replies;
+import io.wgfabric.core.wire.SigningKeyRow;
+import io.wgfabric.core.wire.StatusAnswer;
+import io.wgfabric.core.wire.TokenRow;
+import io.wgfabric.core.wire.Version;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -140,14 +150,14 @@ final class Routes {
                         .gives(NodeRow.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::ofNode, VIEWER, MANAGER, ITSELF)
                         .does("How a node reaches the others, as it says: by the other ends' ids.")
-                        .lists(PairRoutes.PairRow.class),
+                        .lists(Replies.PairRow.class),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
                         .does("Removes a node for good, with the join token that it came with, or lets it leave.")
                         .query("reason", String.class, "Why, for the others.")
                         .query("keep-token", boolean.class, "The token goes on admitting others."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
                         .does("The new key of a plane that is being rotated.")
-                        .takes(NodeRoutes.NewKey.class)
+                        .takes(Bodies.NewKey.class)
                         .gives(NodeRow.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
                         .does(
@@ -164,14 +174,14 @@ final class Routes {
                         .unkeyed(),
                 route(PUT, "/v1/nodes/{id}/reach", nodes::updateReach, ITSELF)
                         .does("Where a node is reached now.")
-                        .takes(NodeRoutes.Reach.class)
+                        .takes(Bodies.Reach.class)
                         .gives(NodeRow.class),
                 route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
                         .does("Begins to rotate a node's keys.")
                         .gives(NodeRow.class),
                 route(POST, "/v1/nodes/{id}/quarantine", nodes::quarantine, OPERATOR, MANAGER)
                         .does("Takes a node off every other node's interface.")
-                        .takes(NodeRoutes.Reason.class)
+                        .takes(Bodies.Reason.class)
                         .gives(NodeRow.class),
                 route(POST, "/v1/nodes/{id}/release", nodes::release, OPERATOR, MANAGER)
                         .does("Ends a quarantine.")
@@ -184,100 +194,100 @@ final class Routes {
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .does("Gives a node another name.")
-                        .takes(NodeRoutes.NewName.class)
+                        .takes(Bodies.NewName.class)
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
                         .does("The tags of a node; all of them, each time.")
-                        .takes(NodeRoutes.Tags.class)
+                        .takes(Bodies.Tags.class)
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .does("Says whether a node forwards between nodes that have no tunnel with each other.")
-                        .takes(NodeRoutes.HubOrNot.class)
+                        .takes(Bodies.HubOrNot.class)
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::offerRoutes, ITSELF)
                         .does("The networks behind a node that it would forward to.")
-                        .takes(NodeRoutes.Networks.class)
+                        .takes(Bodies.Networks.class)
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
                         .does("Those of the offered networks that the others send to the node; all of them, each time.")
-                        .takes(NodeRoutes.Networks.class)
+                        .takes(Bodies.Networks.class)
                         .gives(NodeRow.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .does("The topology, its hubs, how often keys are rotated unasked, and pre-shared keys.")
-                        .gives(MeshRoutes.Mesh.class),
+                        .gives(Replies.Mesh.class),
                 route(GET, "/v1/mesh/pairs", pairs::ofMesh, VIEWER, MANAGER)
                         .does("How nodes reach each other, by their ids: each pair as 'NODE SECONDS', the age of its"
                                 + " newest handshake, 'NODE -' for none yet, or 'NODE via NODE'.")
-                        .lists(PairRoutes.NodePairs.class, PairRoutes.MAX_NODES),
+                        .lists(Replies.NodePairs.class, PairRoutes.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::change, ADMIN)
                         .does("Changes the topology, and how often keys are rotated unasked.")
-                        .takes(MeshRoutes.NewPolicy.class)
-                        .gives(MeshRoutes.Mesh.class),
+                        .takes(Bodies.NewPolicy.class)
+                        .gives(Replies.Mesh.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
                         .does("Switches the pre-shared keys of pairs on or off; each node gets new keys for it.")
-                        .takes(MeshRoutes.OnOrOff.class)
-                        .gives(MeshRoutes.Mesh.class),
+                        .takes(Bodies.OnOrOff.class)
+                        .gives(Replies.Mesh.class),
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
                         .does("Who may reach what, and which nodes do not keep to it.")
-                        .gives(PolicyRoutes.PolicyAnswer.class),
+                        .gives(Replies.PolicyAnswer.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
                         .does("Sets the access policy, if it passes its own tests.")
                         .takes(AccessPolicy.class)
-                        .gives(PolicyRoutes.PolicyEffect.class),
+                        .gives(Replies.PolicyEffect.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .does("Takes the access policy out of force: every node reaches every other.")
-                        .gives(PolicyRoutes.PolicyEffect.class),
+                        .gives(Replies.PolicyEffect.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .does("What an access policy would do; nothing changes.")
                         .takes(AccessPolicy.class)
-                        .gives(PolicyRoutes.PolicyEffect.class)
+                        .gives(Replies.PolicyEffect.class)
                         .unkeyed(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
                         .does("Whether one reaches a port of another, and by which rule.")
                         .query("from", String.class, "A node's name, id or address.")
                         .query("to", String.class, "The same; or an address or a network behind nodes, or 'internet'.")
                         .query("port", String.class, "Such as tcp/5432, udp/53 or icmp.")
-                        .gives(PolicyRoutes.Explanation.class),
+                        .gives(Replies.Explanation.class),
                 route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
                         .does("The newest access policies, the one in force last.")
-                        .gives(PolicyRoutes.Versions.class),
+                        .gives(Replies.Versions.class),
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
                         .does("The names by which nodes find each other, and the domain behind them.")
-                        .gives(DnsRoutes.DnsAnswer.class),
+                        .gives(Replies.DnsAnswer.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
                         .does("Adds a name that no node has by itself.")
-                        .takes(DnsRoutes.NewRecord.class)
-                        .gives(DnsRoutes.DnsAnswer.class),
+                        .takes(Bodies.NewRecord.class)
+                        .gives(Replies.DnsAnswer.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
                         .does("Drops a name that was added, with all its addresses.")
-                        .gives(DnsRoutes.DnsAnswer.class),
+                        .gives(Replies.DnsAnswer.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
                         .does("Sets the domain behind each name.")
-                        .takes(DnsRoutes.NewDomain.class)
-                        .gives(DnsRoutes.DnsAnswer.class),
+                        .takes(Bodies.NewDomain.class)
+                        .gives(Replies.DnsAnswer.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
                         .does("Makes a join token. Its text stands in this answer alone.")
-                        .takes(TokenRoutes.NewToken.class)
-                        .gives(201, TokenCreated.class),
+                        .takes(NewToken.class)
+                        .gives(201, TokenRow.TokenCreated.class),
                 route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
                         .does("The join tokens, by id; nothing in them admits anybody.")
                         .lists(TokenRow.class),
                 route(GET, "/v1/tokens/{id}", tokens::show, VIEWER, MANAGER)
                         .does("One join token.")
-                        .gives(TokenRow.class),
+                        .gives(TokenRow.TokenLineage.class),
                 route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
                         .does("Revokes a join token.")
                         .query("cascade", boolean.class, "Also quarantines the nodes that joined with it.")
                         .gives(TokenRow.class),
                 route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
                         .does("Seals the cluster's secrets under a new key.")
-                        .gives(StatusRoutes.Rotated.class),
+                        .gives(Replies.Rotated.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
                         .does("Sets the cluster's time to what its managers' clocks agree on.")
-                        .gives(StatusRoutes.TimeChanged.class),
+                        .gives(Replies.TimeChanged.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
                         .does("Lets an operator in, by the hash of a secret that the caller made.")
-                        .takes(OperatorRoutes.NewOperator.class)
+                        .takes(Bodies.NewOperator.class)
                         .gives(201, OperatorCreated.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
                         .does("The operators, by id.")
@@ -292,33 +302,33 @@ final class Routes {
                         .gives(SigningKeyRow.class),
                 route(POST, "/v1/signing-keys/{key}/retire", signing::retire, ADMIN)
                         .does("Retires the old signing key now: what it signed is worth nothing from then on.")
-                        .takes(SigningKeyRoutes.Retirement.class)
+                        .takes(Bodies.Retirement.class)
                         .gives(SigningKeyRow.class),
                 route(GET, "/v1/ipam/pools", addresses::pools, VIEWER, MANAGER)
                         .does("The address pools, all of them.")
                         .lists(PoolUse.class),
                 route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
                         .does("Adds an address pool.")
-                        .takes(AddressRoutes.NewPool.class)
+                        .takes(Bodies.NewPool.class)
                         .gives(201, PoolUse.class),
                 route(GET, "/v1/ipam/addresses", addresses::addresses, VIEWER, MANAGER)
                         .does("The addresses that are in use, reserved or at rest, in their order.")
                         .lists(AddressRow.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
                         .does("Keeps an address for the node of a name.")
-                        .takes(AddressRoutes.NewReservation.class)
+                        .takes(Bodies.NewReservation.class)
                         .gives(201, AddressRow.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
                         .does("Drops an address's reservation; if it has none, ends its rest.")
                         .gives(AddressRow.class),
                 route(POST, "/v1/session", sessions::open, VIEWER)
                         .does("Signs in at the web page: a cookie of this manager's takes the credential's place.")
-                        .gives(201, SessionRoutes.Session.class)
+                        .gives(201, Replies.Session.class)
                         // Each request opens another session.
                         .unkeyed(),
                 route(GET, "/v1/session", sessions::show, VIEWER)
                         .does("Who is signed in.")
-                        .gives(SessionRoutes.Session.class),
+                        .gives(Replies.Session.class),
                 route(DELETE, "/v1/session", sessions::close, VIEWER)
                         .does("Signs out.")
                         .unkeyed(),
@@ -335,13 +345,13 @@ final class Routes {
                         .query("nodes", boolean.class, "The chain of what nodes did by themselves instead.")
                         .query("limit", int.class, "At most so many entries, 1 to 1000; 100 if left out.")
                         .query("after", long.class, "Begin after the entry with this number.")
-                        .gives(StatusRoutes.AuditPage.class),
+                        .gives(Replies.AuditPage.class),
                 route(GET, "/healthz", status::healthy, ANYONE)
                         .does("Whether the process is up and its replica goes on.")
-                        .gives(StatusRoutes.Health.class),
+                        .gives(Replies.Health.class),
                 route(GET, "/readyz", status::ready, ANYONE)
                         .does("Whether this manager can do its work.")
-                        .gives(StatusRoutes.Health.class),
+                        .gives(Replies.Health.class),
                 route(GET, OpenApi.PATH, this::describe, ANYONE)
                         .does("This document.")
                         .gives(JsonNode.class),

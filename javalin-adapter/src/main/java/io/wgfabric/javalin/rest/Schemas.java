@@ -1,8 +1,12 @@
 package io.wgfabric.javalin.rest;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.Page;
+import io.wgfabric.core.wire.WrittenNode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -137,7 +141,7 @@ final class Schemas {
                 throw new IllegalStateException("two records are named " + name + "; a document has one of each name");
             }
             names.put(type, name);
-            components.put(name, record(type, Map.of(), closed));
+            components.put(name, record(type == Node.class ? WrittenNode.class : type, Map.of(), closed));
         }
         return reference(name);
     }
@@ -147,9 +151,18 @@ final class Schemas {
         ObjectNode properties = schema.putObject("properties");
         ArrayNode required = schema.putArray("required");
         for (RecordComponent component : type.getRecordComponents()) {
-            properties.set(component.getName(), of(bound(component.getGenericType(), variables), closed));
-            if (!component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
-                required.add(component.getName());
+            boolean needed = !component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+            if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
+                ObjectNode part = record(component.getType(), variables, closed);
+                properties.setAll(part.withObjectProperty("properties"));
+                if (needed) {
+                    required.addAll(part.withArrayProperty("required"));
+                }
+            } else {
+                properties.set(component.getName(), of(bound(component.getGenericType(), variables), closed));
+                if (needed) {
+                    required.add(component.getName());
+                }
             }
         }
         if (closed) {

@@ -2,25 +2,14 @@ package io.wgfabric.javalin.rest;
 
 import io.javalin.http.Context;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.wire.Replies.Session;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** The routes to sign in at the web page, and out of it. */
 final class SessionRoutes {
     private static final String ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
-
-    /**
-     * The operator who asks, and his session.
-     *
-     * @param ends when the session ends if it is not used again; absent if he shows a credential
-     */
-    record Session(
-            OperatorId operator,
-            String name,
-            String access,
-            @Nullable Instant ends) {}
 
     private final Core core;
     private final Sessions sessions;

@@ -1,29 +1,26 @@
 package io.wgfabric.javalin.rest;
 
 import io.javalin.http.Context;
+import io.wgfabric.api.FabricView;
 import io.wgfabric.api.SigningKey;
 import io.wgfabric.api.SigningKeys;
 import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.wire.Bodies.Retirement;
+import io.wgfabric.core.wire.SigningKeyRow;
 import java.util.Arrays;
 import java.util.Comparator;
-import org.jspecify.annotations.Nullable;
 
 /** The routes for the keys that sign join tokens, configurations and certificates. */
 final class SigningKeyRoutes {
-    /**
-     * The body of {@code POST /v1/signing-keys/{key}/retire}.
-     *
-     * @param generation the generation of the old key, so that a repeat does not mean the next one
-     */
-    record Retirement(@Nullable Integer generation) {}
 
-    private final SigningKeyRotation desk;
+    private final SigningKeyRotation issuer;
     private final Core core;
     private final Answers answers;
 
     SigningKeyRoutes(Core core, Answers answers) {
         this.core = core;
-        desk = core.signing();
+        issuer = core.signing();
         this.answers = answers;
     }
 
@@ -36,20 +33,20 @@ final class SigningKeyRoutes {
                         read,
                         Arrays.stream(SigningKey.values()).sorted(Comparator.comparing(SigningKey::text)),
                         SigningKey::text,
-                        key -> SigningKeyRow.of(key, read.view().signing(key), read.view(), core.presence())));
+                        key -> rowOf(key, read.view().signing(key), read.view(), core.presence())));
     }
 
     void rotate(Context ctx) {
         SigningKey key = key(ctx);
         answers.later(
                 ctx,
-                desk.rotate(Answers.caller(ctx).actor(), Answers.requestId(ctx), key),
+                issuer.rotate(Answers.caller(ctx).actor(), Answers.requestId(ctx), key),
                 200,
                 keys -> row(key, keys));
     }
 
     private SigningKeyRow row(SigningKey key, SigningKeys keys) {
-        return SigningKeyRow.of(key, keys, core.fabric().view(), core.presence());
+        return rowOf(key, keys, core.fabric().view(), core.presence());
     }
 
     void retire(Context ctx) {
@@ -60,7 +57,7 @@ final class SigningKeyRoutes {
         }
         answers.later(
                 ctx,
-                desk.retire(Answers.caller(ctx).actor(), Answers.requestId(ctx), key, generation),
+                issuer.retire(Answers.caller(ctx).actor(), Answers.requestId(ctx), key, generation),
                 200,
                 keys -> row(key, keys));
     }
@@ -71,5 +68,24 @@ final class SigningKeyRoutes {
         } catch (IllegalArgumentException e) {
             throw Answers.invalid(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static SigningKeyRow rowOf(SigningKey key, SigningKeys keys, FabricView view, Presence presence) {
+        Integer behind = key == SigningKey.AUTHORITY ? behind(keys.used(), view, presence) : null;
+        String state = keys.isAtRest() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
+        return new SigningKeyRow(key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), behind);
+    }
+
+    /**
+     * Counts the nodes that are not known to have a certificate of the authority that is used. The nodes say that
+     * themselves; one that was not heard counts too.
+     */
+    private static int behind(int used, FabricView view, Presence presence) {
+        return (int) view.nodes().stream()
+                .filter(node -> !presence.last(node.id())
+                        .map(sighting -> Integer.valueOf(used)
+                                .equals(sighting.heartbeat().authority()))
+                        .orElse(false))
+                .count();
     }
 }

@@ -11,18 +11,24 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Revision;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.javalin.Version;
-import io.wgfabric.javalin.rest.StatusAnswer.ManagerRef;
-import io.wgfabric.javalin.rest.StatusAnswer.ManagerRow;
-import io.wgfabric.javalin.rest.StatusAnswer.RaftRow;
+import io.wgfabric.core.wire.Replies.AuditPage;
+import io.wgfabric.core.wire.Replies.Health;
+import io.wgfabric.core.wire.Replies.Rotated;
+import io.wgfabric.core.wire.Replies.TimeChanged;
+import io.wgfabric.core.wire.StatusAnswer;
+import io.wgfabric.core.wire.StatusAnswer.ManagerRef;
+import io.wgfabric.core.wire.StatusAnswer.ManagerRow;
+import io.wgfabric.core.wire.StatusAnswer.RaftRow;
+import io.wgfabric.core.wire.TimeRow;
+import io.wgfabric.core.wire.Version;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -47,27 +53,6 @@ final class StatusRoutes {
             return new Digest(view.edition(), view.digest().hex());
         }
     }
-
-    /**
-     * @param next the value of {@code ?after=} that gets what follows
-     * @param first the number of the oldest entry that can be had: those before it were dropped
-     * @param before the hash of the entry before the first of the items, which its own hash covers
-     */
-    record AuditPage(
-            List<AuditEntry> items,
-            long next,
-            long first,
-            Bytes before,
-            Revision revision,
-            @Nullable Boolean stale) {}
-
-    record Health(String status) {}
-
-    /** @param managers the managers that have the new key */
-    record Rotated(int generation, List<NodeId> managers) {}
-
-    /** @param letIn the nodes whose quarantines had ended by the wrong time */
-    record TimeChanged(Instant before, Instant now, List<NodeName> letIn) {}
 
     private final Core core;
     private final Answers answers;
@@ -122,7 +107,7 @@ final class StatusRoutes {
                 cluster.pools(),
                 new RaftRow(
                         log.role().name().toLowerCase(Locale.ROOT), log.term(), log.commitIndex(), log.appliedIndex()),
-                TimeRow.of(view, core.fabric().clock()),
+                time(view, core.fabric().clock()),
                 Version.text());
     }
 
@@ -148,14 +133,14 @@ final class StatusRoutes {
                 node.name(),
                 role(node, log),
                 node.services() == null ? "" : node.services().api(),
-                NodeRow.status(node, core.presence()),
+                NodeRows.status(node, core.presence()),
                 node.services() == null ? Levels.FIRST : node.services().supports());
     }
 
     private String role(Node node, LogStatus log) {
         String member = node.id().equals(core.self()) ? log.self() : node.id().text();
         if (!node.isActive()) {
-            return NodeRow.QUARANTINED;
+            return NodeRows.QUARANTINED;
         }
         if (!log.connected().contains(member)) {
             return "unreachable";
@@ -173,9 +158,9 @@ final class StatusRoutes {
     /** Returns the number of nodes of each status. */
     static SortedMap<String, Integer> counts(Core core, FabricView view) {
         TreeMap<String, Integer> counts = new TreeMap<>(
-                Map.of("online", 0, "suspect", 0, "offline", 0, NodeRow.PENDING, 0, NodeRow.QUARANTINED, 0));
+                Map.of("online", 0, "suspect", 0, "offline", 0, NodeRows.PENDING, 0, NodeRows.QUARANTINED, 0));
         for (Node node : view.nodes()) {
-            counts.merge(NodeRow.status(node, core.presence()), 1, Integer::sum);
+            counts.merge(NodeRows.status(node, core.presence()), 1, Integer::sum);
         }
         counts.put("total", view.nodes().size());
         return counts;
@@ -299,5 +284,46 @@ final class StatusRoutes {
             throw new ProblemException(503, ProblemType.UNAVAILABLE, otherwise);
         }
         Answers.json(ctx, 200, new Health("ok"));
+    }
+
+    private static TimeRow time(FabricView view, ClusterClock clock) {
+        Instant agreed = clock.agreed().orElse(null);
+        Duration offset = clock.ahead().orElse(null);
+        return new TimeRow(
+                view.time(), agreed, offset == null ? null : offset.toMillis(), trouble(view, agreed, offset));
+    }
+
+    static double seconds(Duration duration) {
+        return duration.toMillis() / 1000.0;
+    }
+
+    /**
+     * Returns how far the state's time is ahead of the time that the managers' clocks agree on; zero if it is not
+     * ahead, or if that is not known.
+     */
+    static Duration ahead(FabricView view, @Nullable Instant agreed) {
+        return agreed == null || !view.time().isAfter(agreed) ? Duration.ZERO : Duration.between(agreed, view.time());
+    }
+
+    private static @Nullable String trouble(FabricView view, @Nullable Instant agreed, @Nullable Duration offset) {
+        if (offset != null && offset.abs().compareTo(ClusterClock.NEAR) > 0) {
+            return "the clock of this manager is " + text(offset.abs())
+                    + (offset.isNegative() ? " behind" : " ahead of")
+                    + " the others'; set it by NTP";
+        }
+        Duration ahead = ahead(view, agreed);
+        return ahead.compareTo(ClusterClock.NEAR) <= 0
+                ? null
+                : "the cluster's time is " + text(ahead)
+                        + " ahead of its managers' clocks, so nothing expires; if they are right: fabric time set";
+    }
+
+    private static String text(Duration duration) {
+        long seconds = duration.toSeconds();
+        return seconds < 600
+                ? seconds + " s"
+                : seconds < 36_000
+                        ? seconds / 60 + " min"
+                        : seconds < 864_000 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
     }
 }

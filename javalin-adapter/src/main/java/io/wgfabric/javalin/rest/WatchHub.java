@@ -317,7 +317,7 @@ final class WatchHub implements AutoCloseable {
         if (node.isPresent() && node.get().isActive()) {
             watcher.announce(announcement(view, watcher, announcement));
         } else {
-            String why = node.map(n -> "quarantined: " + n.stateCause())
+            String why = node.map(n -> "quarantined: " + n.standing().cause())
                     .orElseGet(() -> "removed: "
                             + view.removedNode(watcher.node())
                                     .map(RemovedNode::cause)

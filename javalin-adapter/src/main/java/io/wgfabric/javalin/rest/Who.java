@@ -133,7 +133,7 @@ enum Who {
                 asOf,
                 403,
                 ProblemType.NODE_QUARANTINED,
-                "node " + node.name() + " is quarantined: " + node.stateCause());
+                "node " + node.name() + " is quarantined: " + node.standing().cause());
     }
 
     /** Returns what a node is told while it waits for approval. */

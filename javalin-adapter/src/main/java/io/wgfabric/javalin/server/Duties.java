@@ -14,7 +14,7 @@ import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.javalin.Version;
+import io.wgfabric.core.wire.Version;
 import io.wgfabric.javalin.rest.Core;
 import java.io.IOException;
 import java.lang.System.Logger;

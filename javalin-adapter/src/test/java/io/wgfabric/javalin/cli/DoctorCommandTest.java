@@ -61,7 +61,7 @@ class DoctorCommandTest {
     }
 
     @Test
-    void tableFitsIntoEightyColumns() {
+    void tableFitsIntoEightyColumns_andBeginsWithWhatFailed() {
         List<Finding> findings = List.of(
                 new Finding("certificate", Result.OK, "valid until 2026-03-08T00:00:00Z", ""),
                 new Finding(
@@ -73,7 +73,7 @@ class DoctorCommandTest {
         String text = DoctorCommand.text(findings);
 
         assertTrue(text.lines().allMatch(line -> line.length() <= 80), text);
-        assertTrue(text.startsWith("CHECK         RESULT   WHAT TO DO\ncertificate   ok       valid until"), text);
+        assertTrue(text.startsWith("CHECK         RESULT   WHAT TO DO\nstate         FAILED   m1 has"), text);
         assertTrue(text.endsWith("\n\n1 failed, 0 to look at.\n"), text);
     }
 }

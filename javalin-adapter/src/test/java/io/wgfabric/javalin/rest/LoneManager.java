@@ -42,6 +42,7 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
@@ -49,7 +50,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -237,8 +237,7 @@ final class LoneManager implements AutoCloseable {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenIssuer.Wish(
-                                role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
+                        NewToken.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join();
     }

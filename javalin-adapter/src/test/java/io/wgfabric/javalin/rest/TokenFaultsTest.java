@@ -19,6 +19,7 @@ import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import java.nio.charset.StandardCharsets;
 import java.security.Key;
 import java.security.PrivateKey;
@@ -107,7 +108,7 @@ class TokenFaultsTest {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 1, tags, address, false))
+                        new NewToken("peer", null, 1, List.copyOf(tags), address, false, null, null, null))
                 .toCompletableFuture()
                 .join();
         manager.join("taken");

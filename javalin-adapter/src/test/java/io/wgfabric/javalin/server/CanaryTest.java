@@ -9,7 +9,12 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.Codec;
@@ -19,6 +24,7 @@ import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.crypto.Tls;
 import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import java.io.ByteArrayOutputStream;
@@ -34,6 +40,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -46,6 +53,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.logging.Logger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -318,7 +326,7 @@ class CanaryTest {
                 null);
         ControlException refused = assertThrows(
                 ControlException.class,
-                () -> client.call("POST", "/v1/join", JoinRace.request(token, Keys.generateP256()), JoinAnswer.class));
+                () -> client.call("POST", "/v1/join", request(token, Keys.generateP256()), JoinAnswer.class));
         assertEquals("token-malformed", refused.slug());
         return trace(refused);
     }
@@ -411,5 +419,19 @@ class CanaryTest {
                 assertFalse(manager.printed().contains("join --token"), manager.printed());
             }
         }
+    }
+
+    private static JoinRequest request(String token, KeyPair pair) {
+        return new JoinRequest(
+                new RequestId(UUID.randomUUID().toString()),
+                token,
+                Role.PEER,
+                null,
+                new NodeKeys(
+                        PrivateKey.generate(new SecureRandom()).publicKey(),
+                        PrivateKey.generate(new SecureRandom()).publicKey()),
+                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                null,
+                Certificates.request(pair));
     }
 }

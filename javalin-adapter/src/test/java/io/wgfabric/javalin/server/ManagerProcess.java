@@ -71,19 +71,7 @@ final class ManagerProcess implements AutoCloseable {
     void join(String token, Map<String, String> environment) throws IOException {
         Map<String, String> more = new HashMap<>(environment);
         more.put("FABRIC_TOKEN", token);
-        long deadline = System.nanoTime() + START_LIMIT.toNanos();
-        while (true) {
-            try {
-                start(more, "has joined cluster", "join");
-                return;
-            } catch (IOException e) {
-                // A manager that has just started on a busy machine may take longer to answer than the new one waits.
-                boolean unanswered = String.valueOf(e.getMessage()).contains("no manager answers");
-                if (!unanswered || System.nanoTime() > deadline) {
-                    throw e;
-                }
-            }
-        }
+        start(more, "has joined cluster", "join");
     }
 
     void run() throws IOException {

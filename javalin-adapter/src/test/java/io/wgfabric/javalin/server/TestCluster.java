@@ -5,7 +5,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.wire.NewToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -163,8 +162,7 @@ public final class TestCluster implements AutoCloseable {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new TokenIssuer.Wish(
-                                role, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false))
+                        NewToken.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join()
                 .text();

@@ -89,7 +89,7 @@ class WrongClockTest {
         assertTrue(off.compareTo(Duration.ofSeconds(30)) < 0, "the cluster's time is " + view.time());
         Node node = view.node(cutOff).orElseThrow();
         assertTrue(node.isQuarantined());
-        assertEquals(until, node.stateUntil());
+        assertEquals(until, node.standing().until());
         view.tokens().forEach(token -> assertEquals(Token.State.VALID, token.stateAt(view.time())));
     }
 
@@ -123,7 +123,8 @@ class WrongClockTest {
                     .id();
             submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))
                     .orThrow();
-            Instant until = first.fabric().view().node(peer).orElseThrow().stateUntil();
+            Instant until =
+                    first.fabric().view().node(peer).orElseThrow().standing().until();
             await().atMost(PATIENCE).until(() -> third.fabric().clock().agreed().isPresent());
 
             for (Duration wrong : WRONG) {

@@ -1,7 +1,9 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.scale.bench.Child;
-import io.wgfabric.scale.bench.FabricManagers;
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -61,10 +63,10 @@ final class Attack implements AutoCloseable {
         }
     }
 
-    private final Child attackers;
+    private final Process attackers;
     private final Path output;
 
-    private Attack(Child attackers, Path output) {
+    private Attack(Process attackers, Path output) {
         this.attackers = attackers;
         this.output = output;
     }
@@ -88,15 +90,23 @@ final class Attack implements AutoCloseable {
      *
      * @param folder gets their credentials, and what they print
      */
-    static Attack begin(Path folder, FabricManagers managers, Force force) throws IOException {
+    static Attack begin(Path folder, FabricCluster managers, Force force) throws IOException {
         Files.createDirectories(folder);
         Path token = folder.resolve("mallory.token");
         if (force.peer()) {
-            Files.writeString(token, managers.token("peer", 1));
+            Files.writeString(token, managers.createToken(Role.PEER, 1).text());
         }
         Path operator = folder.resolve("eve.json");
         if (force.operator()) {
-            managers.newOperator("eve-" + folder.getFileName(), "operator", operator);
+            managers.manager()
+                    .fabric(
+                            "operator",
+                            "create",
+                            "eve-" + folder.getFileName(),
+                            "--role",
+                            "operator",
+                            "--out",
+                            operator);
         }
         List<String> arguments = new ArrayList<>(List.of(
                 Integer.toString(force.strangers()),
@@ -105,10 +115,16 @@ final class Attack implements AutoCloseable {
                 force.operator() ? operator.toString() : NOBODY));
         arguments.addAll(managers.apis());
         List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
-        command.addAll(Child.java(List.of("-Xmx2g"), Attackers.class, arguments));
+        command.addAll(Jvm.main(List.of("-Xmx2g"), Attackers.class, arguments));
         Path output = folder.resolve("strikes.txt");
-        Attack attack = new Attack(Child.start(output, command), output);
-        Child.await("an attack", BEGUN, () -> attack.strikes().size() > 0);
+        // The attackers end when their input does.
+        Attack attack = new Attack(
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile())
+                        .start(),
+                output);
+        Await.until("an attack", BEGUN, () -> attack.strikes().size() > 0);
         return attack;
     }
 
@@ -136,6 +152,6 @@ final class Attack implements AutoCloseable {
 
     @Override
     public void close() {
-        attackers.close();
+        attackers.destroyForcibly();
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.scale.agents;
 
+import io.wgfabric.simulation.cluster.FabricCluster;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -78,5 +79,12 @@ public record Usage(Duration cpu, long residentKib) {
 
     public double residentMib() {
         return residentKib / 1024.0;
+    }
+
+    /** Returns the processes of a cluster's managers. */
+    static List<ProcessHandle> processes(FabricCluster fabric) {
+        return fabric.managers().stream()
+                .map(node -> node.local().process().toHandle())
+                .toList();
     }
 }

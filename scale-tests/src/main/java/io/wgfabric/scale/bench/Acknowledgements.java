@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -9,16 +11,17 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** An {@link AskClient} as its parent process sees it: the time at which each of its requests was acknowledged. */
 final class Acknowledgements implements AutoCloseable {
-    private final Child child;
+    private final Process child;
     private final Writer out;
     private final List<Long> times = new ArrayList<>();
 
-    private Acknowledgements(Child child) {
+    private Acknowledgements(Process child) {
         this.child = child;
-        this.out = new OutputStreamWriter(child.process().getOutputStream(), StandardCharsets.UTF_8);
+        this.out = new OutputStreamWriter(child.getOutputStream(), StandardCharsets.UTF_8);
         Thread reading = new Thread(this::read, "acknowledgements");
         reading.setDaemon(true);
         reading.start();
@@ -26,12 +29,12 @@ final class Acknowledgements implements AutoCloseable {
 
     static Acknowledgements start(Path log, List<String> arguments) throws IOException {
         return new Acknowledgements(
-                Child.talking(log, Child.java(List.of("-Xms128m", "-Xmx256m"), AskClient.class, arguments)));
+                Shell.converse(Map.of(), log, Jvm.main(List.of("-Xms128m", "-Xmx256m"), AskClient.class, arguments)));
     }
 
     private void read() {
         try (BufferedReader in =
-                new BufferedReader(new InputStreamReader(child.process().getInputStream(), StandardCharsets.UTF_8))) {
+                new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 add(Long.parseLong(line));
             }
@@ -87,6 +90,6 @@ final class Acknowledgements implements AutoCloseable {
 
     @Override
     public void close() {
-        child.close();
+        child.destroyForcibly();
     }
 }

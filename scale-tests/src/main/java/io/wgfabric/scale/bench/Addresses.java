@@ -4,6 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.state.AddressBook;
+import io.wgfabric.scale.report.Table;
 import java.lang.management.ManagementFactory;
 import java.time.Instant;
 import java.util.Collection;

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -69,11 +70,6 @@ final class Authority {
 
     Path keyFile(String member) {
         return folder.resolve(member + ".key");
-    }
-
-    /** Writes the key and certificate of a member on the loopback address. */
-    void issue(String member) throws IOException {
-        issue(member, "127.0.0.1");
     }
 
     /**
@@ -131,7 +127,10 @@ final class Authority {
                 subjectKeys.getPublic());
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(address == null));
         if (address != null) {
-            GeneralNames names = new GeneralNames(new GeneralName(GeneralName.iPAddress, address));
+            // A connection between two loopback addresses comes from 127.0.0.1.
+            GeneralNames names = new GeneralNames(Stream.of(address, "127.0.0.1")
+                    .map(each -> new GeneralName(GeneralName.iPAddress, each))
+                    .toArray(GeneralName[]::new));
             builder.addExtension(Extension.subjectAlternativeName, false, names);
         }
         return new JcaX509CertificateConverter()

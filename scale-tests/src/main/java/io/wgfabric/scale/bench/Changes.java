@@ -33,6 +33,7 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.scale.report.Table;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

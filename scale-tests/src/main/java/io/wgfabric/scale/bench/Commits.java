@@ -22,17 +22,15 @@ public final class Commits {
 
     /** {@code -Dbench.rounds=}, {@code -Dbench.seconds=} and {@code -Dbench.warmup=} (seconds) change the length. */
     public static void main(String[] arguments) throws Exception {
-        EtcdMembers.provide();
         int seconds = Run.number("seconds", 10);
         try (Run run = Run.begin("commits")) {
-            Authority authority = new Authority(run.folder().resolve("keys"));
-            try (Members ours = Members.start(run.folder().resolve("ours"), authority, OurMember.class, true);
-                    Members stock = Members.start(run.folder().resolve("stock"), authority, StockMember.class, false);
-                    EtcdMembers etcd = EtcdMembers.start(run.folder().resolve("etcd"), authority);
+            try (Members ours = Members.of(run, Members.onLoopback(), OurMember.class, 0, 0);
+                    Members stock = Members.of(run, Members.onLoopback(), StockMember.class, 0, 0);
+                    Members etcd = Members.etcd(run, Members.onLoopback());
                     SideBySide systems = new SideBySide(run, List.of(1, 64))) {
-                systems.connect("ours", "front", MemberPlan.text(ours.leader()));
-                systems.connect(STOCK, "front", MemberPlan.text(stock.leader()));
-                systems.connect(ETCD, "etcd", MemberPlan.text(etcd.client(etcd.leader())));
+                systems.connect("ours", "front", ours.leader());
+                systems.connect(STOCK, "front", stock.leader());
+                systems.connect(ETCD, "etcd", etcd.leader());
                 systems.measure(Run.number("rounds", 5), seconds, Run.number("warmup", 10));
                 run.show(systems.table("commits", List.of(STOCK, ETCD)));
                 Run.say(
@@ -40,7 +38,7 @@ public final class Commits {
                                 + " ratios. Synced to disk, mutual TLS between members, plaintext loopback to the client."
                                 + " %s",
                         seconds, run.machine());
-                run.write(new Result(run.machine(), EtcdMembers.version(), seconds, systems.figures()));
+                run.write(new Result(run.machine(), Members.etcdVersion(), seconds, systems.figures()));
             }
         }
     }

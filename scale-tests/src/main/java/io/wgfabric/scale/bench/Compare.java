@@ -1,7 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.scale.report.Table;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,18 +54,20 @@ public final class Detection {
      * {@code -Dbench.calm=} how many seconds without a fault.
      */
     public static void main(String[] arguments) throws Exception {
-        LabNetwork.whyNot().ifPresent(why -> {
-            throw new IllegalStateException(why);
-        });
-        try (Run run = Run.begin("detection");
-                LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
-            Authority authority = new Authority(run.folder().resolve("keys"));
-            network.keepLogs(Boolean.getBoolean("bench.keep"));
+        try (Run run = Run.begin("detection")) {
             Detection detection = new Detection(run);
             for (int i = 0; i < SETTINGS.size(); i++) {
                 Setting setting = SETTINGS.get(i);
                 detection.clusters.put(
-                        setting, LabMembers.start(network, i + 1, authority, setting.election(), setting.heartbeat()));
+                        setting,
+                        new LabMembers(
+                                Members.of(
+                                        run,
+                                        LabMembers.plan(Members.COUNT),
+                                        OurMember.class,
+                                        setting.election(),
+                                        setting.heartbeat()),
+                                Probe.class));
             }
             detection.measure(Run.number("faults", 10), Run.number("calm", 60));
             detection.report();
@@ -142,7 +144,7 @@ public final class Detection {
         figures.stream().map(Figure::what).distinct().forEach(what -> {
             List<String> row = new ArrayList<>(List.of(what));
             SETTINGS.forEach(setting -> row.add(cell(setting, what)));
-            table.row(row.toArray(String[]::new));
+            table.row(row.toArray());
         });
         run.show(table);
         Run.say("Outages in ms: median, least to most of so many. %s", run.machine());

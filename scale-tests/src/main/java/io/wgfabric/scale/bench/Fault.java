@@ -38,17 +38,17 @@ enum Fault {
         int leader = members.leader();
         long begin = System.nanoTime();
         switch (this) {
-            case KILL -> members.kill(leader);
-            case STOP -> members.pause(leader);
-            case CUT -> members.cut(leader);
+            case KILL -> members.node(leader).kill();
+            case STOP -> members.node(leader).pause();
+            case CUT -> members.pull(leader, true);
         }
         watch(members, leader, begin);
         double outage = worstGap(members, leader, begin);
         long back = System.nanoTime();
         switch (this) {
-            case KILL -> members.restart(leader);
-            case STOP -> members.resume(leader);
-            case CUT -> members.mend(leader);
+            case KILL -> members.node(leader).restart();
+            case STOP -> members.node(leader).unpause();
+            case CUT -> members.pull(leader, false);
         }
         members.awaitCalm();
         return new Waits(outage, worstGap(members, leader, back));
@@ -85,9 +85,9 @@ enum Fault {
         int leader = members.leader();
         long term = members.log().highestTerm();
         int hurt = ofLeader ? leader : (leader + 1) % Members.COUNT;
-        members.pause(hurt);
+        members.node(hurt).pause();
         Thread.sleep(millis);
-        members.resume(hurt);
+        members.node(hurt).unpause();
         Thread.sleep(1000);
         return members.leader() != leader || members.log().highestTerm() != term;
     }

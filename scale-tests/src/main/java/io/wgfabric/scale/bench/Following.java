@@ -1,9 +1,14 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.api.Role;
 import io.wgfabric.scale.agents.Membership;
 import io.wgfabric.scale.agents.Usage;
-import io.wgfabric.simulation.netns.LabException;
-import io.wgfabric.simulation.netns.Shell;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -13,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -45,7 +51,7 @@ public final class Following {
     private static final int FIRST_PORT = 20_000;
     private static final int TOGETHER = 8;
 
-    private final FabricManagers managers;
+    private final FabricCluster managers;
     private final String token;
     private int members;
 
@@ -54,9 +60,9 @@ public final class Following {
 
     record Result(String machine, List<Cost> costs) {}
 
-    private Following(FabricManagers managers) {
+    private Following(FabricCluster managers) {
         this.managers = managers;
-        token = managers.token("peer", 0);
+        token = managers.createToken(Role.PEER, 0).text();
     }
 
     /**
@@ -70,7 +76,10 @@ public final class Following {
         Shell.require("ip", "link", "set", "lo", "up");
         try (Run run = Run.begin("following")) {
             List<String> jvm = List.of("-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
-            try (FabricManagers managers = FabricManagers.start(run.folder(), jvm)) {
+            try (FabricCluster managers = FabricCluster.of(3, 0)
+                    .on(FabricCluster.Engine.PROCESS)
+                    .java(jvm)
+                    .start()) {
                 new Following(managers).measure(run);
             }
         }
@@ -86,13 +95,14 @@ public final class Following {
                 .filter(name -> name.startsWith("bench."))
                 .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));
         List<String> command = new ArrayList<>(List.of("unshare", "--net"));
-        command.addAll(Child.java(options, Following.class, List.of()));
+        command.addAll(Jvm.main(options, Following.class, List.of()));
         return new ProcessBuilder(command).inheritIO().start().waitFor();
     }
 
     private void measure(Run run) throws Exception {
         Path data = run.folder().resolve("peer");
-        Child agent = Child.start(
+        Process agent = Shell.start(
+                Map.of(),
                 run.folder().resolve("peer.log"),
                 List.of(
                         launcher(),
@@ -109,14 +119,14 @@ public final class Following {
                         "--advertise",
                         OWN_ADDRESS));
         try {
-            Child.await("the agent has its interface", LIMIT, Following::hasInterface);
+            Await.until("the agent has its interface", LIMIT, Following::hasInterface);
             List<Cost> costs = new ArrayList<>();
             Table table = new Table(
                     "members", "agent, ms a join", "wireguard-go, ms a join", "agent at rest", "agent resident, MiB");
             int only = Run.number("members", 0);
             for (int size : only == 0 ? SIZES : new int[] {only}) {
                 run.load();
-                Cost cost = measure(size, agent.process().toHandle());
+                Cost cost = measure(size, agent.toHandle());
                 costs.add(cost);
                 table.row(
                         Integer.toString(size),
@@ -130,7 +140,7 @@ public final class Following {
             Run.say("%s", run.machine());
             run.write(new Result(run.machine(), costs));
         } finally {
-            agent.close();
+            agent.destroyForcibly();
             var unused = Shell.run("ip", "link", "del", "dev", INTERFACE);
         }
     }

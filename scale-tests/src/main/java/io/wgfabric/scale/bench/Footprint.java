@@ -13,14 +13,18 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.Membership;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.Rehearsal;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -29,7 +33,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeSet;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -81,8 +85,8 @@ public final class Footprint {
         }
     }
 
-    private static JGroupsLog open(Path folder) {
-        InetSocketAddress own = Child.freePort();
+    private static JGroupsLog open(Path folder) throws IOException {
+        InetSocketAddress own = new InetSocketAddress(InetAddress.getLoopbackAddress(), Rehearsal.freePort());
         return JGroupsLog.builder()
                 .cluster("bench-footprint")
                 .self("a")
@@ -133,7 +137,7 @@ public final class Footprint {
             bytes = log.snapshotBytes();
         }
         List<String> options = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Xmx256m"));
-        options.addAll(FabricManagers.archiveClasses(run.folder()));
+        Jvm.archiveClasses();
         List<Double> starts = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             starts.add(restart(run, members, options));
@@ -161,10 +165,7 @@ public final class Footprint {
 
     private static String token(EmbeddedFabric fabric) {
         return fabric.tokens()
-                .issue(
-                        ACTOR,
-                        new RequestId("bench-token"),
-                        new TokenIssuer.Wish(Role.PEER, Duration.ofHours(6), 0, new TreeSet<>(), null, false))
+                .issue(ACTOR, new RequestId("bench-token"), NewToken.of(Role.PEER, Duration.ofHours(6), 0))
                 .toCompletableFuture()
                 .join()
                 .text();
@@ -238,13 +239,13 @@ public final class Footprint {
 
     private double restart(Run run, int members, List<String> options) throws IOException {
         // The archive is of the jars that stand first, and this class may lie in a folder.
-        String classPath = FabricManagers.jars() + File.pathSeparator + System.getProperty("java.class.path");
+
         List<String> command =
-                Child.java(options, classPath, Footprint.class, List.of(folder.toString(), Integer.toString(members)));
+                Jvm.main(options, Footprint.class, List.of(folder.toString(), Integer.toString(members)));
         long began = System.nanoTime();
-        try (Child child = Child.talking(run.folder().resolve("start.log"), command);
-                BufferedReader lines = new BufferedReader(
-                        new InputStreamReader(child.process().getInputStream(), StandardCharsets.UTF_8))) {
+        Process child = Shell.converse(Map.of(), run.folder().resolve("start.log"), command);
+        try (BufferedReader lines =
+                new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             String line = lines.readLine();
             while (line != null && !line.equals("serves")) {
                 line = lines.readLine();

@@ -13,17 +13,16 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.Membership;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -64,10 +63,7 @@ public final class JoinMember {
         try (EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             Actor actor = Actor.application("bench");
             String token = fabric.tokens()
-                    .issue(
-                            actor,
-                            new RequestId("bench-token"),
-                            new TokenIssuer.Wish(Role.PEER, Duration.ofHours(6), 0, new TreeSet<>(), null, false))
+                    .issue(actor, new RequestId("bench-token"), NewToken.of(Role.PEER, Duration.ofHours(6), 0))
                     .toCompletableFuture()
                     .join()
                     .text();
@@ -84,7 +80,7 @@ public final class JoinMember {
                 submit(fabric, "bench-topology", new SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
             }
             Front.serve(plan.front(), new Faced(log, fabric, token));
-            Front.untilInputEnds();
+            Thread.currentThread().join();
         }
     }
 
@@ -98,7 +94,7 @@ public final class JoinMember {
 
     /** Replicates only, as a manager that does not lead has to do for a join of the leader's. */
     private static void follow(MemberPlan plan, JGroupsLog log) throws Exception {
-        CompletableFuture<EmbeddedFabric> opened = CompletableFuture.supplyAsync(
+        var unused = CompletableFuture.supplyAsync(
                 () -> EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system()));
         Front.serve(plan.front(), new Front.Member() {
             @Override
@@ -116,8 +112,7 @@ public final class JoinMember {
                 return CompletableFuture.failedFuture(new IllegalStateException("this one does not lead"));
             }
         });
-        Front.untilInputEnds();
-        opened.join().close();
+        Thread.currentThread().join();
     }
 
     private static String status(JGroupsLog log) {

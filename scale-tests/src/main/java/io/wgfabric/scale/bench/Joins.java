@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
 import java.util.List;
 
 /**
@@ -21,30 +23,29 @@ public final class Joins {
 
     /** {@code -Dbench.rounds=}, {@code -Dbench.seconds=} and {@code -Dbench.warmup=} (seconds) change the length. */
     public static void main(String[] arguments) throws Exception {
-        EtcdMembers.provide();
         int seconds = Run.number("seconds", 6);
         try (Run run = Run.begin("joins")) {
-            Authority authority = new Authority(run.folder().resolve("keys"));
-            try (FabricManagers managers =
-                            FabricManagers.start(run.folder().resolve("managers"), List.of("-Xms512m", "-Xmx512m"));
-                    Members library =
-                            Members.start(run.folder().resolve("library"), authority, JoinMember.class, true);
-                    EtcdMembers etcd = EtcdMembers.start(run.folder().resolve("etcd"), authority);
+            try (FabricCluster managers = FabricCluster.of(3, 0)
+                            .on(FabricCluster.Engine.PROCESS)
+                            .java(List.of("-Xms512m", "-Xmx512m"))
+                            .start();
+                    Members library = Members.of(run, Members.onLoopback(), JoinMember.class, 0, 0);
+                    Members etcd = Members.etcd(run, Members.onLoopback());
                     SideBySide systems = new SideBySide(run, List.of(1, 64))) {
-                managers.setTopology(System.getProperty("bench.topology", "hub"));
-                String leader = managers.apis().get(managers.leader());
-                String token = managers.token("peer", 0);
+                managers.ask("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
+                String leader = managers.leader().api();
+                String token = managers.createToken(Role.PEER, 0).text();
                 systems.connect("join, HTTPS kept", "https", leader, token);
                 systems.connect("join, HTTPS new", "connect", leader, token);
-                systems.connect("join, library", "library", MemberPlan.text(library.leader()));
-                systems.connect(ETCD, "etcd", MemberPlan.text(etcd.client(etcd.leader())));
+                systems.connect("join, library", "library", library.leader());
+                systems.connect(ETCD, "etcd", etcd.leader());
                 systems.measure(Run.number("rounds", 3), seconds, Run.number("warmup", 6));
                 run.show(systems.table("done", List.of(ETCD)));
                 Run.say(
                         "Medians over rounds of %d s, in slices of 2 s taken in turn. Synced to disk, mutual TLS between"
                                 + " members. %s",
                         seconds, run.machine());
-                run.write(new Result(run.machine(), EtcdMembers.version(), seconds, systems.figures()));
+                run.write(new Result(run.machine(), Members.etcdVersion(), seconds, systems.figures()));
             }
         }
     }

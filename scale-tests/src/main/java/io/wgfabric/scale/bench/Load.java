@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -8,22 +10,24 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /** A {@link LoadClient} as its parent process sees it. Used by one thread. */
 final class Load implements AutoCloseable {
-    private final Child child;
+    private final Process child;
     private final Writer out;
     private final BufferedReader in;
 
-    private Load(Child child) {
+    private Load(Process child) {
         this.child = child;
-        this.out = new OutputStreamWriter(child.process().getOutputStream(), StandardCharsets.UTF_8);
-        this.in = new BufferedReader(new InputStreamReader(child.process().getInputStream(), StandardCharsets.UTF_8));
+        this.out = new OutputStreamWriter(child.getOutputStream(), StandardCharsets.UTF_8);
+        this.in = new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8));
     }
 
     /** @param client see {@link LoadClient#main} */
     static Load start(Path log, List<String> client) throws IOException {
-        return new Load(Child.talking(log, Child.java(List.of("-Xms256m", "-Xmx256m"), LoadClient.class, client)));
+        return new Load(
+                Shell.converse(Map.of(), log, Jvm.main(List.of("-Xms256m", "-Xmx256m"), LoadClient.class, client)));
     }
 
     LoadClient.Measured run(int inFlight, long millis) throws IOException {
@@ -38,6 +42,6 @@ final class Load implements AutoCloseable {
 
     @Override
     public void close() {
-        child.close();
+        child.destroyForcibly();
     }
 }

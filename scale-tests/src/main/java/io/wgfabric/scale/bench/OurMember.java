@@ -68,7 +68,7 @@ public final class OurMember {
         try (JGroupsLog log = builder.build()) {
             log.start(new Counter());
             Front.serve(plan.front(), new Faced(log));
-            Front.untilInputEnds();
+            Thread.currentThread().join();
         }
     }
 

@@ -1,5 +1,10 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.IntSupplier;
 
 /**
  * Measures how long a client waits when the leader is killed ({@code kill -9}) while it joins peers: three managers as
@@ -34,17 +40,13 @@ public final class Outages {
         this.run = run;
     }
 
-    /** One of the compared clusters. */
-    interface Cluster {
-        int leader();
-
-        void kill(int member) throws InterruptedException;
-
-        /** Starts a member again, and returns when it votes. */
-        void revive(int member) throws IOException;
-    }
-
-    private record Subject(Cluster cluster, Acknowledgements client) {}
+    /**
+     * One of the compared clusters.
+     *
+     * @param leader returns the number of the leader
+     * @param settle returns when a member that was started again votes
+     */
+    private record Subject(FabricCluster cluster, IntSupplier leader, Runnable settle, Acknowledgements client) {}
 
     /** One kill. */
     record Figure(int kill, String system, String clientAt, double outageMillis, double usualMillis, double load) {}
@@ -54,28 +56,36 @@ public final class Outages {
 
     /** {@code -Dbench.kills=} says how many kills of each; 20 unless told otherwise. */
     public static void main(String[] arguments) throws Exception {
-        EtcdMembers.provide();
         int kills = Run.number("kills", 20);
         try (Run run = Run.begin("outages")) {
-            Authority authority = new Authority(run.folder().resolve("keys"));
-            try (FabricManagers fabric =
-                            FabricManagers.start(run.folder().resolve("fabric"), List.of("-Xms256m", "-Xmx256m"));
-                    EtcdMembers etcd = EtcdMembers.start(run.folder().resolve("etcd"), authority);
+            try (FabricCluster fabric = FabricCluster.of(3, 0)
+                            .on(FabricCluster.Engine.PROCESS)
+                            .java(List.of("-Xms256m", "-Xmx256m"))
+                            .start();
+                    Members etcd = Members.etcd(run, Members.onLoopback());
                     Acknowledgements joins = Acknowledgements.start(
-                            run.folder().resolve("joins.log"), List.of("join", fabric.token("peer", 0)));
-                    Acknowledgements puts = Acknowledgements.start(run.folder().resolve("puts.log"), puts(etcd))) {
+                            run.folder().resolve("joins.log"),
+                            List.of("join", fabric.createToken(Role.PEER, 0).text()));
+                    Acknowledgements puts = Acknowledgements.start(
+                            run.folder().resolve("puts.log"), Shell.words("put", etcd.fronts()))) {
                 Map<String, Subject> subjects = new LinkedHashMap<>();
-                subjects.put("fabric", new Subject(new Fabric(fabric), joins));
-                subjects.put("etcd", new Subject(new Etcd(etcd), puts));
+                subjects.put(
+                        "fabric",
+                        new Subject(
+                                fabric,
+                                () -> fabric.managers()
+                                        .indexOf(fabric.node(fabric.rest()
+                                                .decide("GET", "/v1/status", null)
+                                                .at("/leader/name")
+                                                .asString())),
+                                () -> settle(fabric),
+                                joins));
+                subjects.put(
+                        "etcd",
+                        new Subject(etcd.cluster, () -> etcd.fronts().indexOf(etcd.leader()), etcd::leader, puts));
                 new Outages(run).measure(subjects, kills);
             }
         }
-    }
-
-    private static List<String> puts(EtcdMembers etcd) {
-        List<String> arguments = new ArrayList<>(List.of("put"));
-        etcd.clients().forEach(address -> arguments.add(MemberPlan.text(address)));
-        return arguments;
     }
 
     private void measure(Map<String, Subject> subjects, int kills) throws IOException, InterruptedException {
@@ -98,25 +108,26 @@ public final class Outages {
 
     private Figure kill(int number, String system, Subject subject) throws IOException, InterruptedException {
         Acknowledgements client = subject.client();
-        int leader = subject.cluster().leader();
+        int leader = subject.leader().getAsInt();
         boolean atLeader = number % 2 == 1;
         client.tell("prefer " + (atLeader ? leader : (leader + 1) % Members.COUNT));
         client.clear();
         client.tell("go");
-        Child.await("the client of " + system + " goes", LIMIT, () -> client.count() >= SETTLED);
+        Await.until("the client of " + system + " goes", LIMIT, () -> client.count() >= SETTLED);
         Thread.sleep(random.nextInt(1000));
         double usual = client.medianGapMillis();
-        int victim = subject.cluster().leader();
+        int victim = subject.leader().getAsInt();
         long killed = System.nanoTime();
-        subject.cluster().kill(victim);
-        Child.await(
+        subject.cluster().managers().get(victim).kill();
+        Await.until(
                 "the client of " + system + " goes on",
                 LIMIT,
                 () -> System.nanoTime() - killed > WATCH_NANOS && client.countSince(killed) >= SETTLED);
         client.tell("stop");
         double outage = client.longestGapMillis(killed);
         double load = run.load();
-        subject.cluster().revive(victim);
+        subject.cluster().managers().get(victim).restart();
+        subject.settle().run();
         String at = victim == leader ? atLeader ? "leader" : "follower" : "unknown";
         return new Figure(number, system, at, outage, usual, load);
     }
@@ -141,47 +152,20 @@ public final class Outages {
         }
         run.show(table);
         Run.say("%s; etcd with its default timings", run.machine());
-        run.write(new Result(run.machine(), EtcdMembers.version(), figures));
+        run.write(new Result(run.machine(), Members.etcdVersion(), figures));
     }
 
     private static String seconds(double number) {
         return String.format(Locale.ROOT, "%.2f", number);
     }
 
-    private record Fabric(FabricManagers managers) implements Cluster {
-        @Override
-        public int leader() {
-            return managers.leader();
-        }
-
-        @Override
-        public void kill(int member) throws InterruptedException {
-            managers.child(member).kill();
-        }
-
-        @Override
-        public void revive(int member) throws IOException {
-            managers.restart(member);
-            managers.awaitAll();
-            managers.removePeers();
-        }
-    }
-
-    private record Etcd(EtcdMembers members) implements Cluster {
-        @Override
-        public int leader() {
-            return members.leader();
-        }
-
-        @Override
-        public void kill(int member) throws InterruptedException {
-            members.child(member).kill();
-        }
-
-        @Override
-        public void revive(int member) throws IOException {
-            members.restart(member);
-            members.awaitAll();
-        }
+    /** Removes the peers too, so that joins do not become slower from one kill to the next. */
+    private static void settle(FabricCluster fabric) {
+        fabric.awaitOneState();
+        fabric.ask("node", "list")
+                .valueStream()
+                .filter(node -> node.path("role").asString().equals("peer"))
+                .forEach(node -> fabric.rest()
+                        .decide("DELETE", "/v1/nodes/" + node.path("id").asString() + "?keep-token=true", null));
     }
 }

@@ -21,7 +21,6 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.JoinTokens;
@@ -32,9 +31,11 @@ import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Machine;
+import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.javalin.server.NativeCrypto;
 import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
+import io.wgfabric.scale.report.Table;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -57,7 +58,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -123,10 +123,7 @@ public class Parts {
             try (EmbeddedFabric fabric =
                     EmbeddedFabric.open(recorded(), POOLS, Bytes.of(sealingKey), InstantSource.system())) {
                 JoinRequests joins = new JoinRequests(fabric.tokens()
-                        .issue(
-                                ACTOR,
-                                new RequestId("parts"),
-                                new TokenIssuer.Wish(Role.PEER, Duration.ofHours(1), 0, new TreeSet<>(), null, false))
+                        .issue(ACTOR, new RequestId("parts"), NewToken.of(Role.PEER, Duration.ofHours(1), 0))
                         .toCompletableFuture()
                         .join()
                         .text());

@@ -1,7 +1,9 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -9,7 +11,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
@@ -22,9 +23,7 @@ public final class Pulls {
     /** The time for which the client must get on: many times longer than its usual gap, and with a burst in it. */
     private static final long STEADY_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
 
-    private static final long AWAY_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(30);
-    private static final long BACK_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(30);
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** The machine that is pulled. Etcd has no coordinator, and loses any follower instead. */
     private enum Victim {
@@ -67,12 +66,11 @@ public final class Pulls {
         /** Stops the leader for an election, which is too short for JGroups to miss it. */
         private static int replaceLeader(LabMembers members, int leader) {
             long term = members.log().highestTerm();
-            members.pause(leader);
+            members.node(leader).pause();
             try {
-                Child.await(
-                        "another leader", LabMembers.LIMIT, () -> members.log().highestTerm() > term);
+                Await.until("another leader", Await.LIMIT, () -> members.log().highestTerm() > term);
             } finally {
-                members.resume(leader);
+                members.node(leader).unpause();
             }
             return members.leader();
         }
@@ -113,11 +111,6 @@ public final class Pulls {
      * {@code -Dbench.rounds=} says how many pulls of each kind, {@code -Dbench.members=} how large the clusters are.
      */
     public static void main(String[] arguments) throws Exception {
-        LabNetwork.whyNot().ifPresent(why -> {
-            throw new IllegalStateException(why);
-        });
-        EtcdMembers.provide();
-        LabNetwork.sweep();
         long begin = System.nanoTime();
         int rounds = Run.number("rounds", 20);
         List<Integer> sizes = Arrays.stream(
@@ -127,12 +120,11 @@ public final class Pulls {
         try (Run run = Run.begin("pulls")) {
             Pulls pulls = new Pulls(run);
             for (int size : sizes) {
-                try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
-                    network.keepLogs(Boolean.getBoolean("bench.keep"));
-                    Authority authority = new Authority(network.folder().resolve("keys"));
+                try (Members ours = Members.of(run, LabMembers.plan(size), OurMember.class, 0, 0);
+                        Members etcd = Members.etcd(run, LabMembers.plan(size))) {
                     Map<String, LabMembers> systems = new LinkedHashMap<>();
-                    systems.put("ours", LabMembers.ours(network, 1, authority, size));
-                    systems.put("etcd", LabMembers.etcd(network, 2, authority, size));
+                    systems.put("ours", new LabMembers(ours, Writer.class));
+                    systems.put("etcd", new LabMembers(etcd, Writer.class));
                     pulls.measure(systems, rounds);
                 }
             }
@@ -147,29 +139,14 @@ public final class Pulls {
                 List<Pull> pulls = new ArrayList<>();
                 systems.forEach((system, members) -> pulls.add(new Pull(system, members, victim.of(members))));
                 pulls.forEach(Pull::begin);
-                await(
-                        AWAY_LIMIT_NANOS,
-                        pulls.stream().map(pull -> (Step) pull::isSteady).toList());
+                Await.holds(LIMIT, () -> pulls.stream().allMatch(Pull::isSteady));
                 pulls.forEach(Pull::end);
-                await(
-                        BACK_LIMIT_NANOS,
-                        pulls.stream().map(pull -> (Step) pull::isBack).toList());
+                Await.holds(LIMIT, () -> pulls.stream().allMatch(Pull::isBack));
                 for (Pull pull : pulls) {
                     note(pull.figure(victim, round, run.load()));
                     pull.renew();
                 }
             }
-        }
-    }
-
-    private interface Step {
-        boolean isDone();
-    }
-
-    private static void await(long limitNanos, List<Step> steps) {
-        long deadline = System.nanoTime() + limitNanos;
-        while (System.nanoTime() < deadline && !steps.stream().allMatch(Step::isDone)) {
-            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
@@ -205,7 +182,7 @@ public final class Pulls {
 
         void begin() {
             began = System.nanoTime();
-            members.cut(victim);
+            members.pull(victim, true);
         }
 
         /** Whether the others have noticed, and the client has got on since then and for a while. */
@@ -224,7 +201,7 @@ public final class Pulls {
             away = gapSince(began);
             written = members.log().highestApplied();
             healed = System.nanoTime();
-            members.mend(victim);
+            members.pull(victim, false);
         }
 
         boolean isBack() {
@@ -246,10 +223,10 @@ public final class Pulls {
                 return;
             }
             for (int i = 0; i < members.count(); i++) {
-                members.kill(i);
+                members.node(i).kill();
             }
             for (int i = 0; i < members.count(); i++) {
-                members.restart(i);
+                members.node(i).restart();
             }
             members.awaitCalm();
         }
@@ -274,7 +251,7 @@ public final class Pulls {
         }
         run.show(table);
         Run.say("Longest time without an acknowledged write, from the pull until all had caught up. %s", run.machine());
-        run.write(new Result(run.machine(), EtcdMembers.version(), figures));
+        run.write(new Result(run.machine(), Members.etcdVersion(), figures));
     }
 
     private List<Double> gaps(int size, Victim victim, String system) {

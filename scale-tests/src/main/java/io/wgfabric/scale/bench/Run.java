@@ -1,6 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.report.Table;
 import io.wgfabric.scale.report.TablePage;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,5 +1,6 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.report.Table;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -106,7 +107,7 @@ final class SideBySide implements AutoCloseable {
         return table;
     }
 
-    private String[] row(String system, int atOnce, List<String> baselines) {
+    private Object[] row(String system, int atOnce, List<String> baselines) {
         List<Figure> own = of(system, atOnce);
         List<Double> rates = own.stream().map(Figure::perSecond).toList();
         List<String> cells = new ArrayList<>(List.of(

@@ -1,13 +1,17 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.simulation.lab.FabricProgram;
-import io.wgfabric.simulation.lab.Fleet;
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Packages;
+import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
-import io.wgfabric.simulation.netns.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the time from the start of a program until another node answers through the tunnel: a peer that joins with a
@@ -25,12 +28,11 @@ import java.util.concurrent.TimeUnit;
  * is Docker, it also measures how long a running engine takes to join a swarm, without a network between containers.
  */
 public final class Starts {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Address LIGHTHOUSE = Address.parse("192.168.88.1");
     private static final int NEBULA_PORT = 4242;
 
     private final LabNetwork network;
-    private final Fleet fleet;
+    private final FabricCluster fabric;
     private final List<Double> joins = new ArrayList<>();
     private final List<Double> restarts = new ArrayList<>();
     private final List<Double> nebulas = new ArrayList<>();
@@ -39,19 +41,15 @@ public final class Starts {
     /** Milliseconds, a figure a round. */
     record Result(String machine, List<Double> joins, List<Double> restarts, List<Double> nebula, List<Double> swarm) {}
 
-    private Starts(LabNetwork network) {
-        this.network = network;
-        fleet = new Fleet(network, new FabricProgram(List.of(Following.launcher())));
+    private Starts(FabricCluster fabric) {
+        this.fabric = fabric;
+        network = fabric.network();
     }
 
     /** {@code -Dbench.rounds=} changes the length. */
     public static void main(String[] arguments) throws Exception {
-        LabNetwork.whyNot().ifPresent(why -> {
-            throw new LabException("there can be no lab here: " + why);
-        });
-        if (!Shell.has("nebula") || !Shell.has("nebula-cert")) {
-            throw new LabException("'nebula' is not installed");
-        }
+        Packages.provide(Map.of("nebula", "nebula"), line -> Run.say("%s", line));
+        System.setProperty(Jvm.LAUNCHER, Following.launcher());
         // The lab takes the launcher's last build, so there has to be one.
         if (new ProcessBuilder(Following.launcher(), "--version")
                         .inheritIO()
@@ -62,31 +60,31 @@ public final class Starts {
         }
         int rounds = Run.number("rounds", 10);
         try (Run run = Run.begin("starts");
-                LabNetwork network = LabNetwork.open(LabNetwork.Layout.forHosts(2 * rounds + 4))) {
-            new Starts(network).measure(run, rounds);
+                FabricCluster fabric =
+                        FabricCluster.of(1, 0).routed().java(List.of()).start()) {
+            new Starts(fabric).measure(run, rounds);
         }
     }
 
     private void measure(Run run, int rounds) throws IOException {
-        LabNode manager = fleet.add(true);
-        fleet.found(manager);
-        manager.readOverlay();
-        Address target = manager.v4().orElseThrow();
-        String token = fleet.createToken(manager, "peer", rounds).token();
-        LabHost lighthouse = network.add("l", Address.parse("10.77.8.1"));
-        authority();
+        Address target = fabric.manager().v4();
+        JoinToken token = fabric.peerToken();
+        LabHost lighthouse = network.add("l", "10.77.8.1");
+        nebulaCert(lighthouse, folder(), "ca", "-name", "bench");
         startNebula(lighthouse, LIGHTHOUSE, lighthouse);
         for (int round = 0; round < rounds; round++) {
             run.load();
-            LabNode peer = fleet.add(false);
-            joins.add(millis(fleet.joinPeer(peer, token, manager)));
-            restarts.add(again(peer, target));
-            LabHost other = network.add("n" + round, Address.parse("10.77.8." + (10 + round)));
+            FabricNode peer = fabric.prepare(Role.PEER);
+            joins.add(
+                    millis(Times.of(() -> peer.begin(token)).plus(peer.machine().awaitAnswer(target))));
+            peer.host().powerOff();
+            restarts.add(millis(Times.of(peer::resume).plus(peer.machine().awaitAnswer(target))));
+            LabHost other = network.add("n" + round, "10.77.8." + (10 + round));
             Address address = Address.parse("192.168.88." + (10 + round));
             certify(other, address);
             long began = System.nanoTime();
             Process nebula = startNebula(other, address, lighthouse);
-            awaitAnswer(other, LIGHTHOUSE);
+            other.awaitAnswer(LIGHTHOUSE);
             nebulas.add((System.nanoTime() - began) / 1e6);
             nebula.destroy();
         }
@@ -120,7 +118,7 @@ public final class Starts {
     }
 
     private SwarmEngine engine(String name, String address) throws IOException {
-        LabHost host = network.add(name, Address.parse(address));
+        LabHost host = network.add(name, address);
         Path log = network.logs().resolve(name + "-docker.log");
         return SwarmEngine.start(host, Files.createDirectories(folder().resolve(name)), log);
     }
@@ -141,75 +139,16 @@ public final class Starts {
         return time.toNanos() / 1e6;
     }
 
-    /** Measures the start of an agent after a power cut: neither the agent nor its interface is there. */
-    private double again(LabNode peer, Address target) {
-        await(peer.host().name() + " has processes", () -> {
-            // They are killed again and again, since one may just have started another.
-            peer.host().processes().forEach(ProcessHandle::destroyForcibly);
-            return peer.host().processes().isEmpty();
-        });
-        long began = System.nanoTime();
-        fleet.resume(peer);
-        awaitAnswer(peer.host(), target);
-        return (System.nanoTime() - began) / 1e6;
-    }
-
-    private static void awaitAnswer(LabHost host, Address target) {
-        Process probe = host.untilAnswer(target);
-        try {
-            if (!probe.waitFor(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new LabException(target + " does not answer " + host);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new LabException("interrupted", e);
-        } finally {
-            probe.destroyForcibly();
-        }
-    }
-
-    private static void await(String otherwise, java.util.function.BooleanSupplier condition) {
-        long deadline = System.nanoTime() + LIMIT.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                throw new LabException("still: " + otherwise);
-            }
-            Thread.onSpinWait();
-        }
-    }
-
     private Path folder() {
         return network.folder();
     }
 
-    private void authority() {
-        Shell.require(
-                "nebula-cert",
-                "ca",
-                "-name",
-                "bench",
-                "-out-crt",
-                folder().resolve("ca.crt").toString(),
-                "-out-key",
-                folder().resolve("ca.key").toString());
+    private static void nebulaCert(LabHost host, Path folder, Object... arguments) {
+        host.sh("cd $1; shift; nebula-cert \"$@\"", folder, List.of(arguments));
     }
 
     private void certify(LabHost host, Address address) {
-        Shell.require(
-                "nebula-cert",
-                "sign",
-                "-name",
-                host.name(),
-                "-ip",
-                address + "/24",
-                "-ca-crt",
-                folder().resolve("ca.crt").toString(),
-                "-ca-key",
-                folder().resolve("ca.key").toString(),
-                "-out-crt",
-                folder().resolve(host.name() + ".crt").toString(),
-                "-out-key",
-                folder().resolve(host.name() + ".key").toString());
+        nebulaCert(host, folder(), "sign", "-name", host, "-ip", address + "/24");
     }
 
     private Process startNebula(LabHost host, Address address, LabHost lighthouse) throws IOException {
@@ -235,7 +174,7 @@ public final class Starts {
                         NEBULA_PORT,
                         leads,
                         leads ? "" : "\"" + LIGHTHOUSE + "\""));
-        return host.start(
+        return host.spawn(
                 Map.of(),
                 network.logs().resolve(host.name() + "-nebula.log"),
                 List.of("nebula", "-config", settings.toString()));

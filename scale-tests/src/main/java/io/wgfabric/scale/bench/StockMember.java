@@ -83,7 +83,7 @@ public final class StockMember {
             RaftHandle handle = new RaftHandle(channel, new Counter());
             channel.connect("bench");
             Front.serve(plan.front(), new Faced(handle));
-            Front.untilInputEnds();
+            Thread.currentThread().join();
         }
     }
 

@@ -1,8 +1,9 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +41,7 @@ final class SwarmEngine implements AutoCloseable {
      */
     static SwarmEngine start(LabHost host, Path folder, Path log) throws IOException {
         Path socket = folder.resolve("docker.sock");
-        Process process = host.start(
+        Process process = host.spawn(
                 Map.of(),
                 log,
                 List.of(
@@ -54,7 +55,7 @@ final class SwarmEngine implements AutoCloseable {
                         "--bridge=none",
                         "--iptables=false"));
         SwarmEngine engine = new SwarmEngine(host, socket, process);
-        Child.await(
+        Await.until(
                 "a Docker engine on " + host, LIMIT, () -> engine.run("info").ok());
         return engine;
     }
@@ -88,7 +89,7 @@ final class SwarmEngine implements AutoCloseable {
                 "--advertise-addr=" + host.address(),
                 manager.host.address() + ":" + PORT);
         String id = require("info", "--format={{.Swarm.NodeID}}");
-        Child.await(
+        Await.until(
                 host + " is ready",
                 LIMIT,
                 () -> manager.run("node", "inspect", "--format={{.Status.State}}", id)

@@ -3,14 +3,13 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.api.Address;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.scale.chaos.ManagerProgram;
-import io.wgfabric.simulation.lab.FabricProgram;
-import io.wgfabric.simulation.lab.Fleet;
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
-import io.wgfabric.simulation.netns.Shell;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,35 +45,23 @@ public final class Throughput {
 
     /** {@code -Dbench.rounds=} and {@code -Dbench.seconds=} change the length. */
     public static void main(String[] arguments) throws Exception {
-        LabNetwork.whyNot().ifPresent(why -> {
-            throw new LabException("there can be no lab here: " + why);
-        });
         try (Run run = Run.begin("throughput");
-                LabNetwork network = LabNetwork.open(LabNetwork.Layout.forHosts(3))) {
-            Fleet fleet = new Fleet(
-                    network, new FabricProgram(ManagerProgram.ofThisProcess().fabric()));
-            LabNode manager = fleet.add(true);
-            fleet.found(manager);
-            manager.readOverlay();
-            String token = fleet.createToken(manager, "peer", 2).token();
-            LabNode one = fleet.add(false);
-            LabNode other = fleet.add(false);
-            fleet.joinPeer(one, token, manager);
-            fleet.joinPeer(other, token, manager);
-            List.of(one, other).forEach(LabNode::readOverlay);
-            new Throughput(run).measure(network, one, other);
+                FabricCluster fabric =
+                        FabricCluster.of(1, 2).on(FabricCluster.Engine.NETNS).start()) {
+            fabric.awaitMesh().require();
+            new Throughput(run).measure(fabric.network(), fabric.node("p1"), fabric.node("p2"));
         }
     }
 
-    private void measure(LabNetwork network, LabNode one, LabNode other) throws IOException {
+    private void measure(LabNetwork network, FabricNode one, FabricNode other) throws IOException {
         Address byHand = makeByHand(network, one.host(), other.host());
         Map<String, Address> ways = new LinkedHashMap<>();
-        ways.put(FABRIC, other.v4().orElseThrow());
+        ways.put(FABRIC, other.v4());
         ways.put(HAND, byHand);
         ways.put("without WireGuard", other.host().address());
         int seconds = Run.number("seconds", 4);
         Process server =
-                other.host().start(Map.of(), network.logs().resolve("iperf3-server.log"), List.of("iperf3", "-s"));
+                other.host().spawn(Map.of(), network.logs().resolve("iperf3-server.log"), List.of("iperf3", "-s"));
         try {
             ways.values().forEach(target -> flow(one.host(), target, 1));
             for (int round = 0; round < Run.number("rounds", 7); round++) {

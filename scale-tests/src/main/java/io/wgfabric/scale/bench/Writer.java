@@ -1,6 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.etcd.jetcd.maintenance.StatusResponse;
+import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -85,9 +86,9 @@ public final class Writer {
     }
 
     private void greet(Member member) {
-        Child.await("a first write", LabMembers.LIMIT, () -> {
+        Await.until("a first write", Await.LIMIT, () -> {
             try {
-                member.put(value).get(LabMembers.LIMIT.toSeconds(), TimeUnit.SECONDS);
+                member.put(value).get(Await.LIMIT.toSeconds(), TimeUnit.SECONDS);
                 return true;
             } catch (ExecutionException | TimeoutException e) {
                 return false;

@@ -1,7 +1,9 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.scale.chaos.Parcel.End;
-import io.wgfabric.scale.chaos.Parcel.Reply;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.cluster.RestClient.End;
+import io.wgfabric.simulation.cluster.RestClient.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -12,7 +14,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Asks as a client does: its manager first, then any, always under the same request id. Thread-safe. */
 final class Asker {
-    private static final Duration TIMEOUT = Duration.ofMillis(2_500);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
 
     /** @param key the request id */
@@ -38,17 +39,17 @@ final class Asker {
     /** It may have been done. */
     record Unknown() implements Told {}
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final Ledger ledger;
 
-    Asker(ChaosCluster cluster, Ledger ledger) {
+    Asker(Quorum cluster, Ledger ledger) {
         this.cluster = cluster;
         this.ledger = ledger;
     }
 
     /** Asks one manager once. */
-    Told once(ManagerHost host, Request request) {
-        return told(cluster.ask(host, request.method(), request.path(), request.key(), request.body(), TIMEOUT));
+    Told once(FabricNode host, Request request) {
+        return told(cluster.fabric.rest().ask(host, request.method(), request.path(), request.key(), request.body()));
     }
 
     private Told told(Reply reply) {
@@ -58,7 +59,7 @@ final class Asker {
         if (reply.end() == End.NO_ANSWER) {
             return new Unknown();
         }
-        JsonNode body = ChaosCluster.tree(reply.body().isEmpty() ? "{}" : reply.body());
+        JsonNode body = RestClient.tree(reply.body().isEmpty() ? "{}" : reply.body());
         String type = body.path("type").asString("");
         String slug = type.substring(type.lastIndexOf(':') + 1);
         if (reply.status() == 503 && slug.equals("unavailable")) {
@@ -75,10 +76,10 @@ final class Asker {
     }
 
     /** Asks until the request is answered, for at most this time. */
-    Told until(ManagerHost first, Request request, Random random, Duration patience) {
+    Told until(FabricNode first, Request request, Random random, Duration patience) {
         long deadline = System.nanoTime() + patience.toNanos();
         boolean maybe = false;
-        ManagerHost host = first;
+        FabricNode host = first;
         while (true) {
             Told told = once(host, request);
             if (told instanceof Answer) {
@@ -89,7 +90,7 @@ final class Asker {
                 return maybe ? new Unknown() : new NotDone();
             }
             LockSupport.parkNanos(PAUSE_NANOS);
-            List<ManagerHost> members = cluster.members();
+            List<FabricNode> members = cluster.members();
             host = members.get(random.nextInt(members.size()));
         }
     }

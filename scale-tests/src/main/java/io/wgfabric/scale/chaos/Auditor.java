@@ -6,6 +6,7 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.scale.chaos.Ledger.Expected;
+import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ import tools.jackson.databind.JsonNode;
 final class Auditor {
     private static final int PAGE = 1_000;
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final Ledger ledger;
     private final Random random;
     private final Map<String, String> outcomes = new HashMap<>();
@@ -37,7 +38,7 @@ final class Auditor {
     private int gaps;
     private volatile boolean stopped;
 
-    Auditor(ChaosCluster cluster, Ledger ledger, long seed) {
+    Auditor(Quorum cluster, Ledger ledger, long seed) {
         this.cluster = cluster;
         this.ledger = ledger;
         random = new Random(seed);
@@ -50,7 +51,7 @@ final class Auditor {
 
     private void run() {
         while (!stopped) {
-            List<ManagerHost> members = cluster.members();
+            List<FabricNode> members = cluster.members();
             try {
                 copy(members.get(random.nextInt(members.size())));
             } catch (RuntimeException e) {
@@ -69,11 +70,9 @@ final class Auditor {
     }
 
     /** Copies what a manager has beyond what is known; answers whether a majority confirmed that this is all. */
-    synchronized boolean copy(ManagerHost host) {
+    synchronized boolean copy(FabricNode host) {
         while (true) {
-            Optional<JsonNode> page = host.isAlive() && !host.isPaused()
-                    ? cluster.look(host, "/v1/audit?limit=" + PAGE + "&after=" + last)
-                    : Optional.empty();
+            Optional<JsonNode> page = cluster.fabric.rest().look(host, "/v1/audit?limit=" + PAGE + "&after=" + last);
             if (page.isEmpty()) {
                 return false;
             }
@@ -86,7 +85,7 @@ final class Auditor {
         }
     }
 
-    private void add(ManagerHost host, AuditEntry entry) {
+    private void add(FabricNode host, AuditEntry entry) {
         Bytes before = hash;
         if (entry.number() != last + 1) {
             gaps++;
@@ -151,10 +150,10 @@ final class Auditor {
     /**
      * Asks until one of these has a confirmed chain: for a moment after a fault there may be no leader to confirm it.
      */
-    boolean copyFromAny(List<ManagerHost> hosts, Duration limit) {
+    boolean copyFromAny(List<FabricNode> hosts, Duration limit) {
         long deadline = System.nanoTime() + limit.toNanos();
         while (System.nanoTime() < deadline) {
-            for (ManagerHost host : hosts) {
+            for (FabricNode host : hosts) {
                 if (copy(host)) {
                     return true;
                 }

@@ -1,9 +1,18 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.simulation.netns.LabException;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.wgfabric.javalin.server.Replication;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Packages;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.Links;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -37,7 +46,7 @@ final class Campaign implements AutoCloseable {
     private final long seed;
     private final Path summaries;
     private final long began = System.nanoTime();
-    final ChaosCluster cluster;
+    final Quorum cluster;
     final Ledger ledger = new Ledger();
     final Outages outages;
     final Workload workload;
@@ -51,7 +60,6 @@ final class Campaign implements AutoCloseable {
     });
     private volatile Supplier<String> faults = () -> "";
     private String leader = "?";
-    private boolean succeeded;
 
     /**
      * @param machines the number of machines for managers
@@ -63,7 +71,19 @@ final class Campaign implements AutoCloseable {
         this.seed = seed;
         this.summaries = summaries;
         System.out.println("==> " + name + ": seed " + seed);
-        cluster = ChaosCluster.open(machines, planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
+        Packages.provide(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
+        String snapshots = "-D" + Replication.SNAPSHOT_ENTRIES + "="
+                + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
+        cluster = new Quorum(FabricCluster.of(machines, 0)
+                .on(FabricCluster.Engine.NETNS)
+                .withoutTunnels()
+                .java(Shell.words(Jvm.QUICK, snapshots))
+                .open());
+        for (int i = 0; i < machines; i++) {
+            LabHost host = cluster.fabric.prepare(Role.MGMT).host();
+            Links.shrinkBuffers(host);
+            Clocks.give(host);
+        }
         outages = new Outages(() -> faults.get());
         workload = new Workload(cluster, ledger, outages, seed, planned, pause);
         auditor = new Auditor(cluster, ledger, seed + 1);
@@ -71,7 +91,7 @@ final class Campaign implements AutoCloseable {
     }
 
     /** Starts managers, clients, and a progress line every five seconds. */
-    void start(int managers, List<ManagerHost> hosts, int clients, Supplier<String> active) {
+    void start(int managers, List<FabricNode> hosts, int clients, Supplier<String> active) {
         faults = active;
         cluster.found(managers);
         System.out.println(String.format(
@@ -80,7 +100,7 @@ final class Campaign implements AutoCloseable {
                 name,
                 managers,
                 elapsed(),
-                cluster.logs()));
+                cluster.fabric.logs()));
         auditor.start();
         workload.start(hosts, clients);
         var unused = progress.scheduleWithFixedDelay(this::tell, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
@@ -88,7 +108,7 @@ final class Campaign implements AutoCloseable {
 
     private void tell() {
         try {
-            leader = cluster.leader().map(ManagerHost::name).orElse("none");
+            leader = cluster.leader().map(FabricNode::name).orElse("none");
         } catch (LabException e) {
             leader = "?";
         }
@@ -124,13 +144,16 @@ final class Campaign implements AutoCloseable {
         workload.resolveAll(CALM);
         auditor.stop();
         verification.state();
-        for (ManagerHost host : cluster.members()) {
+        for (FabricNode host : cluster.members()) {
             if (!auditor.copyFromAny(List.of(host), CALM)) {
                 ledger.violation(host + " shows no confirmed audit chain");
             }
         }
-        long snapshots =
-                cluster.members().stream().filter(ManagerHost::hasSnapshot).count();
+        long snapshots = cluster.members().stream()
+                .filter(node -> node.host()
+                        .sh("ls $1/raft", node.host().seen(node.host().data()))
+                        .contains(".snapshot"))
+                .count();
         figure("managersWithSnapshot", snapshots);
         figure("histories", verification.histories());
         if (auditor.gaps() > 0) {
@@ -169,27 +192,17 @@ final class Campaign implements AutoCloseable {
         summary.put("violations", violations);
         String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(summary);
         System.out.println(json);
-        try {
-            Files.createDirectories(summaries);
-            Files.writeString(summaries.resolve(name + ".json"), json + "\n");
-        } catch (IOException e) {
-            throw new LabException("cannot write the summary: " + e.getMessage(), e);
-        }
+        Trees.write(summaries.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
             throw new AssertionError(violations.size() + " violations, the first: " + violations.get(0) + "; logs in "
-                    + cluster.logs() + ", seed " + seed);
+                    + cluster.fabric.logs() + ", seed " + seed);
         }
-        succeeded = true;
     }
 
-    /** Keeps the logs if something was not as it must be. */
     @Override
     public void close() {
         progress.shutdownNow();
-        if (!succeeded) {
-            cluster.keepLogs();
-            System.out.println("the logs are in " + cluster.logs());
-        }
-        cluster.close();
+        cluster.fabric.close();
+        Clocks.sweep();
     }
 }

@@ -1,10 +1,9 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.simulation.netns.LabException;
-import java.time.Duration;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.netns.Disks;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
@@ -12,8 +11,6 @@ import java.util.regex.Pattern;
  * others go on; and once the disk is well it comes back with all that it had.
  */
 final class DiskFaults {
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
-    private static final Duration BACK_LIMIT = Duration.ofMinutes(3);
     private static final long WRITES = 20;
 
     private static final Pattern FULL = message("No space left on device");
@@ -24,23 +21,20 @@ final class DiskFaults {
     }
 
     private final Campaign campaign;
-    private final ChaosCluster cluster;
-    private final Disks disks;
+    private final Quorum cluster;
 
-    DiskFaults(Campaign campaign, Disks disks) {
+    DiskFaults(Campaign campaign) {
         this.campaign = campaign;
         this.cluster = campaign.cluster;
-        this.disks = disks;
     }
 
     /** @param leader whether it happens to the leader, or to another */
     String full(boolean leader) {
-        ManagerHost host = victim(leader);
-        long since = host.logSize();
-        host.note("the disk is full now");
-        disks.fill(host);
-        stops(host, since, FULL);
-        disks.free(host);
+        FabricNode host = cluster.victim(leader);
+        host.local().note("the disk is full now");
+        Disks.fill(host.host());
+        stops(host, FULL);
+        Disks.free(host.host());
         comesBack(host);
         return "full disk of " + (leader ? "the leader " : "a follower ") + host;
     }
@@ -50,60 +44,35 @@ final class DiskFaults {
      * too, and says why.
      */
     String failing(boolean leader) {
-        ManagerHost host = victim(leader);
-        long since = host.logSize();
-        host.note("the disk fails now");
-        disks.fail(host);
-        stops(host, since, READ_ONLY);
-        disks.writable(host, false);
-        long before = host.logSize();
-        host.run();
-        int status = host.awaitEnd(STOP_LIMIT);
-        boolean said = host.logSince(before).stream().anyMatch(line -> line.contains("Read-only file system"));
+        FabricNode host = cluster.victim(leader);
+        host.local().note("the disk fails now");
+        Disks.fail(host.host());
+        stops(host, READ_ONLY);
+        Disks.writable(host.host(), false);
+        host.resume();
+        int status = host.machine().awaitEnd();
+        boolean said = host.lastWords(20).stream().anyMatch(line -> line.contains("Read-only file system"));
         if (status == 0 || !said) {
             campaign.ledger.violation(
-                    host + " on a read-only disk ended with status " + status + " and said " + host.logSince(before));
+                    host + " on a read-only disk ended with status " + status + " and said " + host.lastWords(20));
         }
-        disks.repair(host);
+        Disks.repair(host.host());
         comesBack(host);
         return "failing disk of " + (leader ? "the leader " : "a follower ") + host;
     }
 
-    private ManagerHost victim(boolean leader) {
-        long deadline = System.nanoTime() + BACK_LIMIT.toNanos();
-        while (System.nanoTime() < deadline) {
-            var leading = cluster.leader();
-            if (leading.isPresent()) {
-                return leader
-                        ? leading.get()
-                        : cluster.members().stream()
-                                .filter(host -> !host.equals(leading.get()))
-                                .findFirst()
-                                .orElseThrow();
-            }
-        }
-        throw new LabException("nobody leads");
-    }
-
-    private void stops(ManagerHost host, long since, Pattern message) {
-        int status = host.awaitEnd(STOP_LIMIT);
-        List<String> said = host.logSince(since);
+    private void stops(FabricNode host, Pattern message) {
+        int status = host.machine().awaitEnd();
+        List<String> said = host.lastWords(20);
         if (status == 0 || said.stream().noneMatch(line -> message.matcher(line).find())) {
             campaign.ledger.violation(host + " ended with status " + status + " and said " + said);
         }
         long before = campaign.ledger.ok.sum();
-        long deadline = System.nanoTime() + BACK_LIMIT.toNanos();
-        while (campaign.ledger.ok.sum() < before + WRITES) {
-            if (System.nanoTime() > deadline) {
-                campaign.ledger.violation("the others do not go on without " + host);
-                return;
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
+        Await.until("the others go on without " + host, () -> campaign.ledger.ok.sum() >= before + WRITES);
     }
 
-    private void comesBack(ManagerHost host) {
-        host.run();
-        cluster.awaitServing(host, BACK_LIMIT);
+    private void comesBack(FabricNode host) {
+        host.resume();
+        cluster.awaitServing(host);
     }
 }

@@ -1,18 +1,20 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.scale.chaos.Links.Cut;
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.netns.Links.Cut;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** Harms machines and lines for a while, and heals them. Each call returns when that is done; thread-safe. */
 final class Harm {
-    static final Duration BACK_LIMIT = Duration.ofMinutes(3);
 
     /** {@code -Dchaos.rare=true}: managers get new addresses too, and clocks jump by days and decades. */
     static final boolean RARE = Boolean.getBoolean("chaos.rare");
@@ -30,63 +32,72 @@ final class Harm {
     private static final int LASTING_MOST_MILLIS = 60_000;
     private static final int LASTING_SHARE = 30;
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final int lasting;
 
     /**
      * @param length the length of the whole run: in a long one TCP has the time to wait ever longer before it tries
      *     again
      */
-    Harm(ChaosCluster cluster, Duration length) {
+    Harm(Quorum cluster, Duration length) {
         this.cluster = cluster;
         lasting = (int) Math.min(LASTING_MOST_MILLIS, Math.max(LASTING_MILLIS, length.toMillis() / LASTING_SHARE));
     }
 
-    void kill(Set<ManagerHost> victims, Random dice) {
-        victims.forEach(ManagerHost::signalKill);
-        victims.forEach(ManagerHost::kill);
+    void kill(Set<FabricNode> victims, Random dice) {
+        victims.forEach(host -> host.local().process().destroyForcibly());
+        victims.forEach(FabricNode::kill);
         sleep(dice.nextInt(3_000));
-        victims.forEach(ManagerHost::run);
-        victims.forEach(host -> cluster.awaitServing(host, BACK_LIMIT));
+        victims.forEach(FabricNode::resume);
+        victims.forEach(host -> cluster.awaitServing(host));
     }
 
     /**
      * Gives the machines new addresses, as in a renumbered network; if several do, each is told where the others are.
      */
-    void move(Set<ManagerHost> victims) {
-        victims.forEach(ManagerHost::signalKill);
-        victims.forEach(ManagerHost::kill);
-        victims.forEach(ManagerHost::move);
-        victims.forEach(host -> host.runMoved(
-                victims.stream().filter(other -> !other.equals(host)).toList()));
-        victims.forEach(host -> cluster.awaitServing(host, BACK_LIMIT));
+    void move(Set<FabricNode> victims) {
+        victims.forEach(host -> host.local().process().destroyForcibly());
+        victims.forEach(FabricNode::kill);
+        for (FabricNode node : victims) {
+            // A machine moves between four networks, and keeps its number in each.
+            String[] parts = node.address().toString().split("\\.", -1);
+            parts[2] = Integer.toString((Integer.parseInt(parts[2]) + 1) % 4);
+            cluster.fabric.network().move(node.host(), Address.parse(String.join(".", parts)));
+        }
+        for (FabricNode node : victims) {
+            Stream<String> others =
+                    victims.stream().filter(other -> other != node).map(other -> "--manager=" + other.api());
+            node.resume(Stream.concat(Stream.of("--advertise=" + node.address()), others)
+                    .toArray(String[]::new));
+        }
+        victims.forEach(host -> cluster.awaitServing(host));
     }
 
-    void pause(Set<ManagerHost> victims, Random dice) {
-        victims.forEach(ManagerHost::pause);
+    void pause(Set<FabricNode> victims, Random dice) {
+        victims.forEach(FabricNode::pause);
         // Half of the pauses are short: one of about an election time is the harder case.
         sleep(dice.nextBoolean() ? 200 + dice.nextInt(800) : 1_000 + dice.nextInt(9_000));
-        victims.forEach(ManagerHost::resume);
+        victims.forEach(FabricNode::unpause);
     }
 
     /** Takes machines from the network, and from their clients, without a word to anybody. */
-    void pull(Set<ManagerHost> victims, Random dice) {
-        victims.forEach(host -> cluster.links().pull(host.host(), true));
+    void pull(Set<FabricNode> victims, Random dice) {
+        victims.forEach(host -> cluster.links.pull(host.host(), true));
         sleep(lasting(dice));
-        victims.forEach(host -> cluster.links().pull(host.host(), false));
-        victims.forEach(host -> cluster.awaitServing(host, BACK_LIMIT));
+        victims.forEach(host -> cluster.links.pull(host.host(), false));
+        victims.forEach(host -> cluster.awaitServing(host));
     }
 
-    void cutOff(Set<ManagerHost> victims, List<ManagerHost> members, boolean outgoing, boolean incoming, Random dice) {
+    void cutOff(Set<FabricNode> victims, List<FabricNode> members, boolean outgoing, boolean incoming, Random dice) {
         List<Cut> cuts = new ArrayList<>();
-        for (ManagerHost victim : victims) {
-            for (ManagerHost other : members) {
+        for (FabricNode victim : victims) {
+            for (FabricNode other : members) {
                 if (!victim.equals(other)) {
                     if (outgoing) {
-                        cuts.add(new Cut(victim, other));
+                        cuts.add(new Cut(victim.host(), other.host()));
                     }
                     if (incoming) {
-                        cuts.add(new Cut(other, victim));
+                        cuts.add(new Cut(other.host(), victim.host()));
                     }
                 }
             }
@@ -95,43 +106,42 @@ final class Harm {
     }
 
     /** Cuts the line between a victim and another member, which both reach all others. */
-    void cutLine(Set<ManagerHost> victims, List<ManagerHost> members, boolean lasts, Random dice) {
-        ManagerHost one = victims.iterator().next();
-        List<ManagerHost> others =
+    void cutLine(Set<FabricNode> victims, List<FabricNode> members, boolean lasts, Random dice) {
+        FabricNode one = victims.iterator().next();
+        List<FabricNode> others =
                 members.stream().filter(host -> !host.equals(one)).toList();
-        ManagerHost other = others.get(dice.nextInt(others.size()));
-        cut(List.of(new Cut(one, other), new Cut(other, one)), lasts ? lasting(dice) : 500 + dice.nextInt(8_000));
+        FabricNode other = others.get(dice.nextInt(others.size()));
+        cut(
+                List.of(new Cut(one.host(), other.host()), new Cut(other.host(), one.host())),
+                lasts ? lasting(dice) : 500 + dice.nextInt(8_000));
     }
 
     private void cut(List<Cut> cuts, int millis) {
-        cluster.links().cut(cuts);
+        cluster.links.cut(cuts);
         sleep(millis);
-        cluster.links().heal(cuts);
+        cluster.links.heal(cuts);
     }
 
     private int lasting(Random dice) {
         return LASTING_MILLIS + dice.nextInt(lasting - LASTING_MILLIS + 1);
     }
 
-    void slow(Collection<ManagerHost> victims, Random dice) {
-        victims.forEach(host -> cluster.links().slow(host.host(), true));
+    void slow(Collection<FabricNode> victims, Random dice) {
+        victims.forEach(host -> cluster.links.slow(host.host(), true));
         sleep(1_000 + dice.nextInt(8_000));
-        victims.forEach(host -> cluster.links().slow(host.host(), false));
+        victims.forEach(host -> cluster.links.slow(host.host(), false));
     }
 
     /** Lets the clocks jump while the managers run, and jump back. */
-    void shiftClock(Set<ManagerHost> victims, Random dice) {
+    void shiftClock(Set<FabricNode> victims, Random dice) {
         long jump = JUMPS.get(dice.nextInt(JUMPS.size())).toSeconds();
         long offset = dice.nextBoolean() ? jump : -jump;
-        victims.forEach(host -> host.setClock(offset));
+        victims.forEach(host -> Clocks.set(host.local(), offset));
         sleep(2_000 + dice.nextInt(10_000));
-        victims.forEach(host -> host.setClock(0));
+        victims.forEach(host -> Clocks.set(host.local(), 0));
     }
 
     static void sleep(long millis) {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
-        }
+        Await.pass(Duration.ofMillis(millis));
     }
 }

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.simulation.netns.LabException;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Trees;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * follow from the seed and from who leads when. Runs from {@link #start} to {@link #stop}.
  */
 final class Nemesis {
-    private static final Duration REMOVAL_LIMIT = Duration.ofMinutes(2);
     private static final int SMALL = 3;
     private static final int LARGE = 5;
 
@@ -75,9 +74,9 @@ final class Nemesis {
         }
     }
 
-    private record Active(Kind kind, Set<ManagerHost> victims) {}
+    private record Active(Kind kind, Set<FabricNode> victims) {}
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final Ledger ledger;
     private final Random random;
     private final Path log;
@@ -91,11 +90,11 @@ final class Nemesis {
     private volatile boolean stopped;
 
     /** @param length the length of the whole run */
-    Nemesis(ChaosCluster cluster, Ledger ledger, Duration length, long seed) {
+    Nemesis(Quorum cluster, Ledger ledger, Duration length, long seed) {
         this.cluster = cluster;
         this.ledger = ledger;
         random = new Random(seed);
-        log = cluster.logs().resolve("nemesis.log");
+        log = cluster.fabric.logs().resolve("nemesis.log");
         harm = new Harm(cluster, length);
         thread.setDaemon(true);
     }
@@ -118,10 +117,7 @@ final class Nemesis {
     String active() {
         return active.stream()
                 .map(each -> each.kind().text() + " "
-                        + each.victims().stream()
-                                .map(ManagerHost::name)
-                                .sorted()
-                                .collect(Collectors.joining("+")))
+                        + each.victims().stream().map(FabricNode::name).sorted().collect(Collectors.joining("+")))
                 .collect(Collectors.joining(", "));
     }
 
@@ -155,18 +151,17 @@ final class Nemesis {
 
     private boolean begin(Kind kind) {
         boolean moves = kind == Kind.MOVE || kind == Kind.MOVE_ALL;
-        if ((moves && !Harm.RARE)
-                || (kind == Kind.CLOCK && ManagerHost.clockLibrary().isEmpty())) {
+        if ((moves && !Harm.RARE) || (kind == Kind.CLOCK && Clocks.library().isEmpty())) {
             return true;
         }
         if ((kind.changesMembers() || kind.majority) && !membership.tryAcquire()) {
             return false;
         }
-        List<ManagerHost> members;
+        List<FabricNode> members;
         Active fault;
         synchronized (active) {
             members = cluster.members();
-            Set<ManagerHost> victims = victims(kind, members, affected());
+            Set<FabricNode> victims = victims(kind, members, affected());
             if (victims.isEmpty() && kind != Kind.RESIZE) {
                 release(kind);
                 return false;
@@ -191,17 +186,17 @@ final class Nemesis {
         }
     }
 
-    private Set<ManagerHost> affected() {
+    private Set<FabricNode> affected() {
         return active.stream().flatMap(each -> each.victims().stream()).collect(Collectors.toSet());
     }
 
-    private Set<ManagerHost> victims(Kind kind, List<ManagerHost> members, Set<ManagerHost> affected) {
+    private Set<FabricNode> victims(Kind kind, List<FabricNode> members, Set<FabricNode> affected) {
         int minority = (members.size() - 1) / 2;
         if (kind.majority) {
             if (!affected.isEmpty()) {
                 return Set.of();
             }
-            List<ManagerHost> shuffled = new ArrayList<>(members);
+            List<FabricNode> shuffled = new ArrayList<>(members);
             Collections.shuffle(shuffled, random);
             int count =
                     kind == Kind.MOVE_ALL ? members.size() : minority + 1 + random.nextInt(members.size() - minority);
@@ -211,13 +206,13 @@ final class Nemesis {
             return Set.of();
         }
         boolean leader = kind.text().endsWith("-leader");
-        List<ManagerHost> possible = leader ? cluster.leader().map(List::of).orElse(List.of()) : members;
-        List<ManagerHost> free =
+        List<FabricNode> possible = leader ? cluster.leader().map(List::of).orElse(List.of()) : members;
+        List<FabricNode> free =
                 possible.stream().filter(host -> !affected.contains(host)).toList();
         return free.isEmpty() || kind == Kind.RESIZE ? Set.of() : Set.of(free.get(random.nextInt(free.size())));
     }
 
-    private void harm(Active fault, List<ManagerHost> members, Random dice) {
+    private void harm(Active fault, List<FabricNode> members, Random dice) {
         note("begin " + fault.kind().text() + " " + fault.victims());
         try {
             switch (fault.kind()) {
@@ -253,38 +248,40 @@ final class Nemesis {
      * Empties the disks of managers. One that lost its disk must not act under its old id: it cannot start, and comes
      * back as another.
      */
-    private void emptyDisk(Set<ManagerHost> victims) {
-        for (ManagerHost host : victims) {
+    private void emptyDisk(Set<FabricNode> victims) {
+        for (FabricNode host : victims) {
             host.kill();
-            host.wipe();
-            host.run();
-            if (host.awaitEnd(ChaosCluster.START_LIMIT) == 0) {
+            Trees.delete(host.host().data());
+            host.resume();
+            if (host.machine().awaitEnd() == 0) {
                 ledger.violation(host + " started from an empty disk");
             }
             cluster.remove(host);
+            host.wipe();
             cluster.join(host);
         }
     }
 
-    private void replace(Set<ManagerHost> victims) {
-        for (ManagerHost host : victims) {
+    private void replace(Set<FabricNode> victims) {
+        for (FabricNode host : victims) {
             retire(host);
-            List<ManagerHost> free = cluster.free();
+            List<FabricNode> free = cluster.free();
             cluster.join(free.get(0));
         }
     }
 
-    private void retire(ManagerHost host) {
+    private void retire(FabricNode host) {
         cluster.remove(host);
-        int status = host.awaitEnd(REMOVAL_LIMIT);
+        int status = host.machine().awaitEnd();
         if (status != 1) {
-            ledger.violation(host + " was removed and ended with status " + status + "; see " + host.log());
+            ledger.violation(host + " was removed and ended with status " + status + "; see "
+                    + host.local().log());
         }
         host.wipe();
     }
 
     private void resize() {
-        List<ManagerHost> members = cluster.members();
+        List<FabricNode> members = cluster.members();
         if (members.size() >= LARGE) {
             while (cluster.members().size() > SMALL) {
                 retireOne();
@@ -302,8 +299,8 @@ final class Nemesis {
     private void retireOne() {
         Active leaving;
         synchronized (active) {
-            Set<ManagerHost> busy = affected();
-            Optional<ManagerHost> next = cluster.members().stream()
+            Set<FabricNode> busy = affected();
+            Optional<FabricNode> next = cluster.members().stream()
                     .filter(host -> !busy.contains(host))
                     .findFirst();
             if (next.isEmpty()) {
@@ -326,21 +323,16 @@ final class Nemesis {
         if (told == null) {
             return;
         }
-        Set<ManagerHost> down = active.stream()
+        Set<FabricNode> down = active.stream()
                 .filter(each -> each.kind().down)
                 .flatMap(each -> each.victims().stream())
                 .collect(Collectors.toSet());
-        List<ManagerHost> members = cluster.members();
+        List<FabricNode> members = cluster.members();
         long up = members.stream().filter(host -> !down.contains(host)).count();
         told.health(up >= members.size() / 2 + 1);
     }
 
     private void note(String what) {
-        try {
-            Files.writeString(
-                    log, Instant.now() + " " + what + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new LabException("cannot write " + log + ": " + e.getMessage(), e);
-        }
+        Trees.append(log, Instant.now() + " " + what + "\n");
     }
 }

@@ -1,13 +1,15 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.scale.chaos.Links.Cut;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.netns.Disks;
+import io.wgfabric.simulation.netns.Links.Cut;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** The suites of faults, each for a time. */
 final class Suites {
@@ -38,17 +40,16 @@ final class Suites {
         int machines = 6;
         try (Campaign campaign = new Campaign("chaos-" + managers, machines, seed, length, pause(length), SUMMARIES)) {
             Nemesis nemesis = new Nemesis(campaign.cluster, campaign.ledger, length, seed);
-            List<ManagerHost> hosts = campaign.cluster.free();
+            List<FabricNode> hosts = campaign.cluster.free();
             campaign.start(managers, hosts, 2, nemesis::active);
             campaign.outages.restart();
             nemesis.start(campaign.outages);
-            sleep(length);
+            Await.pass(length);
             nemesis.stop();
             campaign.conclude();
             campaign.figure("managers", managers);
             campaign.figure("faults", nemesis.counts());
-            campaign.figure(
-                    "clocks", ManagerHost.clockLibrary().isPresent() ? "shifted" : "not shifted: no libfaketime");
+            campaign.figure("clocks", Clocks.library().isPresent() ? "shifted" : "not shifted: no libfaketime");
             campaign.report();
         }
     }
@@ -67,16 +68,16 @@ final class Suites {
         Duration planned = Duration.ofSeconds(6L * rounds);
         try (Campaign campaign =
                 new Campaign("kill-all-" + managers, managers, seed, planned, Duration.ofMillis(5), SUMMARIES)) {
-            List<ManagerHost> hosts = campaign.cluster.free();
+            List<FabricNode> hosts = campaign.cluster.free();
             List<Double> seconds = new CopyOnWriteArrayList<>();
             campaign.start(managers, hosts, 2, () -> "round " + seconds.size() + " of " + rounds);
             for (int round = 1; round <= rounds; round++) {
                 long began = System.nanoTime();
-                sleep(Duration.ofMillis(200 + random.nextInt(900)));
-                hosts.forEach(ManagerHost::signalKill);
-                hosts.forEach(ManagerHost::kill);
-                hosts.forEach(ManagerHost::run);
-                hosts.forEach(host -> campaign.cluster.awaitServing(host, BACK_LIMIT));
+                Await.pass(Duration.ofMillis(200 + random.nextInt(900)));
+                hosts.forEach(host -> host.local().process().destroyForcibly());
+                hosts.forEach(FabricNode::kill);
+                hosts.forEach(FabricNode::resume);
+                hosts.forEach(host -> campaign.cluster.awaitServing(host));
                 campaign.workload.quiet(true);
                 campaign.workload.awaitIdle(BACK_LIMIT);
                 campaign.verification.state();
@@ -101,12 +102,11 @@ final class Suites {
     static void disks(long seed) throws InterruptedException {
         try (Campaign campaign =
                 new Campaign("disks", SMALL, seed, Duration.ofMinutes(2), Duration.ofMillis(10), SUMMARIES)) {
-            List<ManagerHost> hosts = campaign.cluster.free();
+            List<FabricNode> hosts = campaign.cluster.free();
             List<String> done = new CopyOnWriteArrayList<>();
-            Disks disks = new Disks(campaign.cluster.folder().resolve("disks"));
-            hosts.forEach(disks::make);
+            hosts.forEach(host -> Disks.make(host.host()));
             campaign.start(SMALL, hosts, 2, () -> String.join(", ", done));
-            DiskFaults faults = new DiskFaults(campaign, disks);
+            DiskFaults faults = new DiskFaults(campaign);
             for (boolean leader : new boolean[] {true, false}) {
                 done.add(faults.full(leader));
                 done.add(faults.failing(leader));
@@ -121,19 +121,15 @@ final class Suites {
     static void blackhole(long seed) throws InterruptedException {
         try (Campaign campaign =
                 new Campaign("blackhole", SMALL, seed, Duration.ofMinutes(1), Duration.ofMillis(10), SUMMARIES)) {
-            List<ManagerHost> hosts = campaign.cluster.free();
+            List<FabricNode> hosts = campaign.cluster.free();
             campaign.start(SMALL, hosts, 2, () -> "");
-            ManagerHost leader = campaign.cluster.leader().orElseThrow();
-            ManagerHost victim = hosts.stream()
-                    .filter(host -> !host.equals(leader))
-                    .findFirst()
-                    .orElseThrow();
+            FabricNode victim = campaign.cluster.victim(false);
             List<Cut> cuts = hosts.stream()
                     .filter(host -> !host.equals(victim))
-                    .map(host -> new Cut(host, victim))
+                    .map(host -> new Cut(host.host(), victim.host()))
                     .toList();
             campaign.outages.restart();
-            campaign.cluster.links().cut(cuts);
+            campaign.cluster.links.cut(cuts);
             // The others hear that their connections are closed, and try to connect again.
             String closed = victim.host()
                     .require("ss", "-K", "-t", "state", "established")
@@ -141,9 +137,9 @@ final class Suites {
             if (!closed.contains(":7800")) {
                 campaign.ledger.violation("this kernel closes no connections for ss -K: " + closed);
             }
-            sleep(BLACKHOLE);
+            Await.pass(BLACKHOLE);
             judgeOutage(campaign, "could not be reached");
-            campaign.cluster.links().heal(cuts);
+            campaign.cluster.links.heal(cuts);
             campaign.conclude();
             campaign.report();
         }
@@ -153,21 +149,17 @@ final class Suites {
     static void pulls(long seed) throws InterruptedException {
         try (Campaign campaign =
                 new Campaign("pulls", SMALL, seed, Duration.ofMinutes(1), Duration.ofMillis(10), SUMMARIES)) {
-            List<ManagerHost> hosts = campaign.cluster.free();
+            List<FabricNode> hosts = campaign.cluster.free();
             campaign.start(SMALL, hosts, 2, () -> "");
             for (boolean ofLeader : new boolean[] {false, true}) {
-                ManagerHost leader = campaign.cluster.leader().orElseThrow();
-                ManagerHost victim = hosts.stream()
-                        .filter(host -> host.equals(leader) == ofLeader)
-                        .findFirst()
-                        .orElseThrow();
+                FabricNode victim = campaign.cluster.victim(ofLeader);
                 campaign.outages.restart();
-                campaign.cluster.links().pull(victim.host(), true);
-                sleep(PULLED);
+                campaign.cluster.links.pull(victim.host(), true);
+                Await.pass(PULLED);
                 String what = ofLeader ? "leaderPulledOutageSeconds" : "followerPulledOutageSeconds";
                 campaign.figure(what, judgeOutage(campaign, ofLeader ? "led and vanished" : "followed and vanished"));
-                campaign.cluster.links().pull(victim.host(), false);
-                campaign.cluster.awaitServing(victim, BACK_LIMIT);
+                campaign.cluster.links.pull(victim.host(), false);
+                campaign.cluster.awaitServing(victim);
             }
             campaign.conclude();
             campaign.report();
@@ -181,12 +173,5 @@ final class Suites {
             campaign.ledger.violation("for " + longest + " s nothing was decided while one of three " + what);
         }
         return longest;
-    }
-
-    private static void sleep(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(Math.min(left, TimeUnit.SECONDS.toNanos(1)));
-        }
     }
 }

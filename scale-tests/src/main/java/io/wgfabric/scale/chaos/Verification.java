@@ -2,9 +2,11 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.history.AddressLease;
 import io.wgfabric.simulation.history.Operation;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.LabException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,12 +24,12 @@ final class Verification {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final Ledger ledger;
     private final Workload workload;
     private final Auditor auditor;
 
-    Verification(ChaosCluster cluster, Ledger ledger, Workload workload, Auditor auditor) {
+    Verification(Quorum cluster, Ledger ledger, Workload workload, Auditor auditor) {
         this.cluster = cluster;
         this.ledger = ledger;
         this.workload = workload;
@@ -63,7 +65,7 @@ final class Verification {
 
     private void nodes(Map<String, JsonNode> nodes, long invoked, long returned) {
         for (NodeFact node : ledger.nodes.values()) {
-            workload.nodeSeen(node, nodes.getOrDefault(node.id(), ChaosCluster.tree("{}")), invoked, returned);
+            workload.nodeSeen(node, nodes.getOrDefault(node.id(), RestClient.tree("{}")), invoked, returned);
         }
         Map<String, String> holders = new HashMap<>();
         Map<String, String> names = new HashMap<>();
@@ -101,9 +103,9 @@ final class Verification {
         Map<String, Long> seen = new TreeMap<>();
         while (System.nanoTime() < deadline) {
             seen.clear();
-            List<ManagerHost> members = cluster.members();
-            for (ManagerHost host : members) {
-                cluster.look(host, "/v1/status?exact=true").ifPresent(status -> {
+            List<FabricNode> members = cluster.members();
+            for (FabricNode host : members) {
+                cluster.fabric.rest().look(host, "/v1/status?exact=true").ifPresent(status -> {
                     long revision = status.path("revision").asLong(0);
                     ledger.digest(host.name(), status);
                     seen.put(host.name(), revision);
@@ -122,7 +124,7 @@ final class Verification {
         long deadline = System.nanoTime() + LIMIT.toNanos();
         while (System.nanoTime() < deadline) {
             Map<String, JsonNode> rows = new TreeMap<>();
-            for (ManagerHost host : cluster.members()) {
+            for (FabricNode host : cluster.members()) {
                 if (readAll(host, what, rows)) {
                     return rows;
                 }
@@ -131,12 +133,13 @@ final class Verification {
         throw new LabException("no manager shows a confirmed list of " + what);
     }
 
-    private boolean readAll(ManagerHost host, String what, Map<String, JsonNode> rows) {
+    private boolean readAll(FabricNode host, String what, Map<String, JsonNode> rows) {
         rows.clear();
         String after = "";
         while (true) {
-            Optional<JsonNode> page =
-                    cluster.look(host, "/v1/" + what + "?limit=1000" + (after.isEmpty() ? "" : "&after=" + after));
+            Optional<JsonNode> page = cluster.fabric
+                    .rest()
+                    .look(host, "/v1/" + what + "?limit=1000" + (after.isEmpty() ? "" : "&after=" + after));
             if (page.isEmpty() || page.get().path("stale").asBoolean(false)) {
                 return false;
             }

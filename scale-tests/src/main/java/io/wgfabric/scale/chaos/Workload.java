@@ -10,10 +10,12 @@ import io.wgfabric.scale.chaos.Intents.RevokeToken;
 import io.wgfabric.scale.chaos.Ledger.Expected;
 import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
+import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.history.CountedToken;
 import io.wgfabric.simulation.history.Membership;
 import io.wgfabric.simulation.history.Operation;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +56,7 @@ final class Workload {
 
     private record Echo(Intent intent) {}
 
-    private final ChaosCluster cluster;
+    private final Quorum cluster;
     private final Ledger ledger;
     private final Outages outages;
     private final Asker asker;
@@ -79,7 +81,7 @@ final class Workload {
      * @param planned how long it will run, which spreads the tokens that it may make
      * @param pause the pause of a client between two requests
      */
-    Workload(ChaosCluster cluster, Ledger ledger, Outages outages, long seed, Duration planned, Duration pause) {
+    Workload(Quorum cluster, Ledger ledger, Outages outages, long seed, Duration planned, Duration pause) {
         this.cluster = cluster;
         this.ledger = ledger;
         this.outages = outages;
@@ -90,8 +92,8 @@ final class Workload {
     }
 
     /** @param clients the number of clients for each manager that there may be */
-    void start(List<ManagerHost> hosts, int clients) {
-        for (ManagerHost host : hosts) {
+    void start(List<FabricNode> hosts, int clients) {
+        for (FabricNode host : hosts) {
             for (int i = 0; i < clients; i++) {
                 int number = threads.size();
                 run("chaos-client-" + number, () -> client(host, new Random(seed * 31 + number)));
@@ -127,13 +129,7 @@ final class Workload {
 
     /** Waits until every request has its answer, while clients begin nothing new. */
     void awaitIdle(Duration limit) {
-        long deadline = System.nanoTime() + limit.toNanos();
-        while (busy.get() > 0 || !open.isEmpty() || resolving) {
-            if (System.nanoTime() > deadline) {
-                throw new LabException(open.size() + " requests have no answer within " + limit.toSeconds() + " s");
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-        }
+        Await.until("all requests have an answer", limit, () -> busy.get() == 0 && open.isEmpty() && !resolving);
     }
 
     /** Lets every request end that is under way. */
@@ -149,7 +145,7 @@ final class Workload {
         }
     }
 
-    private void client(ManagerHost host, Random random) {
+    private void client(FabricNode host, Random random) {
         while (!stopped) {
             if (quiet || !cluster.members().contains(host)) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
@@ -168,7 +164,7 @@ final class Workload {
         }
     }
 
-    private void one(ManagerHost host, Random random) {
+    private void one(FabricNode host, Random random) {
         int dice = random.nextInt(100);
         TokenFact token = recentToken(random);
         NodeFact node = liveNode(random);
@@ -209,7 +205,7 @@ final class Workload {
         return tokensMade.get() < 50 + MAX_TOKENS * share;
     }
 
-    private void create(ManagerHost host, Random random) {
+    private void create(FabricNode host, Random random) {
         tokensMade.incrementAndGet();
         boolean fixed = random.nextInt(4) == 0;
         String address = null;
@@ -220,7 +216,7 @@ final class Workload {
         change(host, new CreateToken(name("t"), fixed ? 1 : 1 + random.nextInt(4), address), random);
     }
 
-    private void change(ManagerHost host, Intent intent, Random random) {
+    private void change(FabricNode host, Intent intent, Random random) {
         long revision = ledger.newestRevision();
         long invoked = System.nanoTime();
         Told told = asker.until(host, intent.request(), random, PATIENCE);
@@ -302,7 +298,7 @@ final class Workload {
     }
 
     /** Repeats a request that was answered: the answer must be the same. */
-    private void echo(ManagerHost host, Random random) {
+    private void echo(FabricNode host, Random random) {
         Echo echo;
         synchronized (echoes) {
             if (echoes.isEmpty()) {
@@ -322,7 +318,7 @@ final class Workload {
     }
 
     /** Asks for a list of one object: a list says whether it is confirmed, an object that is shown alone does not. */
-    private Told list(ManagerHost host, String what, String id) {
+    private Told list(FabricNode host, String what, String id) {
         String before = id.substring(0, id.length() - 1);
         return asker.once(host, new Request("GET", "/v1/" + what + "?limit=1&after=" + before, "-", null));
     }
@@ -336,7 +332,7 @@ final class Workload {
         return true;
     }
 
-    private void lookAtToken(ManagerHost host, TokenFact token) {
+    private void lookAtToken(FabricNode host, TokenFact token) {
         long floor = ledger.newestRevision();
         long invoked = System.nanoTime();
         if (list(host, "tokens", token.id()) instanceof Answer answer && isConfirmed(answer)) {
@@ -356,7 +352,7 @@ final class Workload {
         ledger.tokenHistories.add(token.key(), Operation.of("look", invoked, returned, new CountedToken.Look(), seen));
     }
 
-    private void lookAtNode(ManagerHost host, NodeFact node) {
+    private void lookAtNode(FabricNode host, NodeFact node) {
         long floor = ledger.newestRevision();
         long invoked = System.nanoTime();
         if (list(host, "nodes", node.id()) instanceof Answer answer && isConfirmed(answer)) {
@@ -380,7 +376,7 @@ final class Workload {
         ledger.nodeHistories.add(node.name(), Operation.of("look", invoked, returned, Membership.Ask.LOOK, seen));
     }
 
-    private void lookAtStatus(ManagerHost host) {
+    private void lookAtStatus(FabricNode host) {
         long floor = ledger.newestRevision();
         if (asker.once(host, new Request("GET", "/v1/status", "-", null)) instanceof Answer answer
                 && isConfirmed(answer)) {
@@ -416,8 +412,8 @@ final class Workload {
             next.intent().indeterminate(ledger, next.invoked());
             return;
         }
-        List<ManagerHost> members = cluster.members();
-        ManagerHost host = members.get(random.nextInt(members.size()));
+        List<FabricNode> members = cluster.members();
+        FabricNode host = members.get(random.nextInt(members.size()));
         if (asker.until(host, next.intent().request(), random, patience) instanceof Answer answer) {
             ledger.resolved.increment();
             conclude(next.intent(), next.invoked(), answer);

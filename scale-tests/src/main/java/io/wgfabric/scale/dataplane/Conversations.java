@@ -1,11 +1,13 @@
 package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.bench.Table;
 import io.wgfabric.scale.dataplane.Talker.Sent;
 import io.wgfabric.scale.dataplane.Talker.Tally;
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -31,28 +33,28 @@ final class Conversations implements AutoCloseable {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final List<LabNode> nodes;
-    private final Map<LabNode, End> ends = new LinkedHashMap<>();
+    private final List<FabricNode> nodes;
+    private final Map<FabricNode, End> ends = new LinkedHashMap<>();
 
-    private Conversations(List<LabNode> nodes) {
+    private Conversations(List<FabricNode> nodes) {
         this.nodes = nodes;
     }
 
     /** Two nodes that talk with each other. */
-    record Pair(LabNode one, LabNode other) {
-        private boolean has(LabNode node) {
+    record Pair(FabricNode one, FabricNode other) {
+        private boolean has(FabricNode node) {
             return one == node || other == node;
         }
 
-        private LabNode partner(LabNode node) {
+        private FabricNode partner(FabricNode node) {
             return one == node ? other : one;
         }
 
         /** Every pair of the nodes. */
-        static List<Pair> all(List<LabNode> nodes) {
+        static List<Pair> all(List<FabricNode> nodes) {
             List<Pair> pairs = new ArrayList<>();
             for (int i = 0; i < nodes.size(); i++) {
-                for (LabNode other : nodes.subList(i + 1, nodes.size())) {
+                for (FabricNode other : nodes.subList(i + 1, nodes.size())) {
                     pairs.add(new Pair(nodes.get(i), other));
                 }
             }
@@ -60,7 +62,7 @@ final class Conversations implements AutoCloseable {
         }
 
         /** One node with each of the others. */
-        static List<Pair> star(LabNode centre, List<LabNode> others) {
+        static List<Pair> star(FabricNode centre, List<FabricNode> others) {
             return others.stream()
                     .filter(other -> other != centre)
                     .map(other -> new Pair(centre, other))
@@ -69,12 +71,12 @@ final class Conversations implements AutoCloseable {
     }
 
     /** One direction of a conversation. */
-    record Direction(LabNode from, LabNode to, long sent, Heard heard, double longestPauseMillis) {
+    record Direction(FabricNode from, FabricNode to, long sent, Heard heard, double longestPauseMillis) {
         long lost() {
             return sent - heard.received();
         }
 
-        boolean touches(LabNode node) {
+        boolean touches(FabricNode node) {
             return from == node || to == node;
         }
     }
@@ -103,14 +105,14 @@ final class Conversations implements AutoCloseable {
     }
 
     /** @param period the time between two datagrams of a direction */
-    static Conversations start(DataPlane plane, List<Pair> pairs, Duration period) {
-        List<LabNode> nodes = plane.nodes().stream()
+    static Conversations start(FabricCluster fabric, List<Pair> pairs, Duration period) {
+        List<FabricNode> nodes = fabric.nodes().stream()
                 .filter(node -> pairs.stream().anyMatch(pair -> pair.has(node)))
                 .toList();
         Conversations started = new Conversations(nodes);
         try {
-            for (LabNode node : nodes) {
-                started.ends.put(node, End.of(started.launch(plane, node, pairs, period)));
+            for (FabricNode node : nodes) {
+                started.ends.put(node, End.of(started.launch(node, pairs, period)));
             }
             started.hear();
             started.say("go");
@@ -122,17 +124,17 @@ final class Conversations implements AutoCloseable {
         }
     }
 
-    private Process launch(DataPlane plane, LabNode node, List<Pair> pairs, Duration period) {
-        List<String> command = new ArrayList<>(plane.program().main(Talker.class));
+    private Process launch(FabricNode node, List<Pair> pairs, Duration period) {
+        List<String> command = new ArrayList<>(Jvm.main(Talker.class));
         command.add(Integer.toString(nodes.indexOf(node)));
         command.add(Long.toString(period.toMillis()));
         for (Pair pair : pairs) {
             if (pair.has(node)) {
-                LabNode partner = pair.partner(node);
-                command.add(nodes.indexOf(partner) + "=" + partner.v4().orElseThrow());
+                FabricNode partner = pair.partner(node);
+                command.add(nodes.indexOf(partner) + "=" + partner.v4());
             }
         }
-        return node.host().converse(Map.of(), plane.logs().resolve(node + "-talker.log"), command);
+        return node.host().converse(command);
     }
 
     private void say(String word) throws IOException {
@@ -141,9 +143,9 @@ final class Conversations implements AutoCloseable {
         }
     }
 
-    private Map<LabNode, Tally> hear() throws IOException {
-        Map<LabNode, Tally> tallies = new LinkedHashMap<>();
-        for (Map.Entry<LabNode, End> end : ends.entrySet()) {
+    private Map<FabricNode, Tally> hear() throws IOException {
+        Map<FabricNode, Tally> tallies = new LinkedHashMap<>();
+        for (Map.Entry<FabricNode, End> end : ends.entrySet()) {
             tallies.put(end.getKey(), end.getValue().hear());
         }
         return tallies;
@@ -211,11 +213,11 @@ final class Conversations implements AutoCloseable {
         return counted;
     }
 
-    private List<Direction> directions(Map<LabNode, Tally> tallies) {
+    private List<Direction> directions(Map<FabricNode, Tally> tallies) {
         List<Direction> directions = new ArrayList<>();
         tallies.forEach((from, tally) -> {
             for (Sent sent : tally.sent()) {
-                LabNode to = nodes.get(sent.to());
+                FabricNode to = nodes.get(sent.to());
                 Heard heard = Objects.requireNonNull(tallies.get(to)).heard().stream()
                         .filter(each -> each.from() == nodes.indexOf(from))
                         .findFirst()

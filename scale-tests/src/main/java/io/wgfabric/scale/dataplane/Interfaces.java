@@ -1,7 +1,8 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -31,7 +32,7 @@ final class Interfaces {
     private Interfaces() {}
 
     /** The public keys of all peers, on both planes. */
-    static Set<String> peerKeys(LabNode node) {
+    static Set<String> peerKeys(FabricNode node) {
         Set<String> keys = new HashSet<>();
         boolean userspace = false;
         for (String name : NAMES) {
@@ -45,12 +46,12 @@ final class Interfaces {
     }
 
     /** Whether the node has any WireGuard interface. */
-    static boolean any(LabNode node) {
+    static boolean any(FabricNode node) {
         return node.host().interfaces().stream().anyMatch(each -> NAMES.contains(each.name()));
     }
 
     /** The pre-shared keys of peers on the main plane, by the peer's public key; those without one are left out. */
-    static Map<String, String> presharedKeys(LabNode node) {
+    static Map<String, String> presharedKeys(FabricNode node) {
         Map<String, String> keys = new HashMap<>();
         node.host()
                 .require("wg", "show", NAMES.get(0), "preshared-keys")
@@ -65,7 +66,7 @@ final class Interfaces {
         return keys;
     }
 
-    private static Set<String> asWgShows(LabNode node) {
+    private static Set<String> asWgShows(FabricNode node) {
         return node.host()
                 .run("wg", "show", "all", "peers")
                 .out()
@@ -101,5 +102,14 @@ final class Interfaces {
                 .map(line -> Base64.getEncoder()
                         .encodeToString(HexFormat.of().parseHex(line.substring(PUBLIC_KEY.length()))))
                 .collect(Collectors.toSet());
+    }
+
+    /** Kills a node's userspace WireGuard with kill -9, and with it the node's interfaces. */
+    static void kill(FabricNode node) {
+        node.host().processes().stream()
+                .filter(each -> each.info().command().orElse("").endsWith("wireguard-go"))
+                .forEach(ProcessHandle::destroyForcibly);
+        node.run("ip", "link", "delete", FabricNode.INTERFACE);
+        Await.until("the interfaces of " + node + " go", () -> node.key().isEmpty());
     }
 }

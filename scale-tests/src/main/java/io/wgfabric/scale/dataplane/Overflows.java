@@ -1,6 +1,6 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricNode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
  * and of the talkers. A machine with too little time loses packets there, whatever WireGuard is told to do.
  */
 record Overflows(Map<String, Long> byNode) {
-    static Overflows of(List<LabNode> nodes) {
+    static Overflows of(List<FabricNode> nodes) {
         Map<String, Long> counts = new TreeMap<>();
-        for (LabNode node : nodes) {
+        for (FabricNode node : nodes) {
             counts.put(
                     node.name(),
                     receiveErrors(node.host().require("cat", "/proc/net/snmp").out()));
@@ -31,7 +31,7 @@ record Overflows(Map<String, Long> byNode) {
         return Long.parseLong(udp.get(1).get(udp.get(0).indexOf("RcvbufErrors")));
     }
 
-    long at(LabNode node) {
+    long at(FabricNode node) {
         return byNode.getOrDefault(node.name(), 0L);
     }
 

@@ -1,86 +1,90 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /** Rotates keys, and measures how long it takes. */
 final class Rotations {
-    private final DataPlane plane;
+    private final FabricCluster fabric;
 
-    Rotations(DataPlane plane) {
-        this.plane = plane;
+    Rotations(FabricCluster fabric) {
+        this.fabric = fabric;
     }
 
     /**
      * Rotates a node's keys by {@code fabric node rotate}; returns how long each rotation took until the managers said
      * that it was over.
      */
-    List<Duration> byHand(LabNode node, int count) {
+    List<Duration> byHand(FabricNode node, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> {
-                    Map<LabNode, Set<String>> before = keys(List.of(node));
-                    plane.fleet().ask(plane.manager(), "node", "rotate", node.name());
+                    Map<FabricNode, Set<String>> before = keys(List.of(node));
+                    fabric.ask("node", "rotate", node.name());
                     return awaitEnd(before);
                 })
                 .toList();
     }
 
-    Map<LabNode, Set<String>> keys(List<LabNode> nodes) {
-        Map<LabNode, Set<String>> keys = new HashMap<>();
-        nodes.forEach(node -> keys.put(node, plane.keys(node)));
+    Map<FabricNode, Set<String>> keys(List<FabricNode> nodes) {
+        Map<FabricNode, Set<String>> keys = new HashMap<>();
+        nodes.forEach(node -> keys.put(node, FabricCluster.keys(show(node))));
         return keys;
     }
 
     /** Asks for the rotation of a node and does not wait. */
-    void begin(LabNode node) {
-        plane.decide("POST", "/v1/nodes/" + node.name() + "/rotate", null);
+    void begin(FabricNode node) {
+        fabric.rest().decide("POST", "/v1/nodes/" + node.name() + "/rotate", null);
     }
 
     /** Waits until all these nodes are at rest with other keys on both planes. */
-    Duration awaitEnd(Map<LabNode, Set<String>> before) {
-        return DataPlane.await(
+    Duration awaitEnd(Map<FabricNode, Set<String>> before) {
+        return Await.until(
                 "the rotation of " + before.keySet() + " ends",
-                DataPlane.LIMIT,
                 () -> before.entrySet().stream().allMatch(each -> {
-                    JsonNode shown = plane.show(each.getKey());
+                    JsonNode shown = show(each.getKey());
                     return isAtRest(shown) && hasTurned(shown, each.getValue());
                 }));
     }
 
     /** Waits until each of these nodes has had other keys on both planes, whatever it does by then. */
-    Duration awaitNewKeys(List<LabNode> nodes) {
-        Map<LabNode, Set<String>> waiting = keys(nodes);
-        return DataPlane.await("new keys of " + nodes, DataPlane.LIMIT.multipliedBy(nodes.size()), () -> {
-            waiting.entrySet().removeIf(each -> hasTurned(plane.show(each.getKey()), each.getValue()));
+    Duration awaitNewKeys(List<FabricNode> nodes) {
+        Map<FabricNode, Set<String>> waiting = keys(nodes);
+        return Await.until("new keys of " + nodes, Await.LIMIT.multipliedBy(nodes.size()), () -> {
+            waiting.entrySet().removeIf(each -> hasTurned(show(each.getKey()), each.getValue()));
             return waiting.isEmpty();
         });
     }
 
     /** Returns whether a node has other keys; no answer counts as no. */
     private static boolean hasTurned(JsonNode shown, Set<String> before) {
-        return shown.path("keys").isObject() && DataPlane.keys(shown).stream().noneMatch(before::contains);
+        return shown.path("keys").isObject()
+                && FabricCluster.keys(shown).stream().noneMatch(before::contains);
     }
 
-    boolean isAtRest(LabNode node) {
-        return isAtRest(plane.show(node));
+    boolean isAtRest(FabricNode node) {
+        return isAtRest(show(node));
     }
 
     /** Returns whether a node is at rest; no answer counts as no. */
     private static boolean isAtRest(JsonNode shown) {
-        return shown.path("keys").isObject() && DataPlane.phase(shown).isEmpty();
+        return shown.path("keys").isObject() && !shown.hasNonNull("rotation");
     }
 
-    static String seconds(List<Duration> times) {
-        return times.stream()
-                .map(time -> String.format(Locale.ROOT, "%.1f s", time.toMillis() / 1e3))
-                .collect(Collectors.joining(", "));
+    /** Returns a node as the managers see it; a missing node while none of them answers. */
+    JsonNode show(FabricNode node) {
+        return fabric.rest().look("/v1/nodes/" + node);
+    }
+
+    /** Returns the phase of a node's rotation; empty at rest, or while no manager answers. */
+    String phase(FabricNode node) {
+        return show(node).path("rotation").asString("");
     }
 }

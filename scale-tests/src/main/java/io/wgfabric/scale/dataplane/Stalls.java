@@ -1,13 +1,16 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -18,22 +21,22 @@ final class Stalls implements AutoCloseable {
     private final BufferedReader out;
     private final BufferedWriter in;
 
-    private Stalls(DataPlane plane, LabNode from, LabNode to) throws IOException {
-        List<String> program = plane.program().main(Stream.class);
-        receiver = to.host().converse(Map.of(), plane.logs().resolve(to + "-stream.log"), program);
+    private Stalls(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
+        List<String> program = Jvm.main(Stream.class);
+        receiver = to.host().converse(program);
         out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
         in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
         if (!"ready".equals(out.readLine())) {
             throw new IOException("the receiver does not begin");
         }
-        List<String> command = plane.program().main(Stream.class);
-        command.add(to.v4().orElseThrow().toString());
-        sender = from.host().start(Map.of(), plane.logs().resolve(from + "-stream.log"), command);
+        List<String> command = new ArrayList<>(program);
+        command.add(to.v4().toString());
+        sender = from.host().spawn(Map.of(), fabric.logs().resolve(from + "-stream.log"), command);
     }
 
-    static Stalls between(DataPlane plane, LabNode from, LabNode to) {
+    static Stalls between(FabricCluster fabric, FabricNode from, FabricNode to) {
         try {
-            return new Stalls(plane, from, to);
+            return new Stalls(fabric, from, to);
         } catch (IOException e) {
             throw new LabException("no TCP connection: " + e.getMessage(), e);
         }

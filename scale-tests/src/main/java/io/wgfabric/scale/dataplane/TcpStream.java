@@ -1,7 +1,8 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.simulation.lab.LabNode;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.netns.LabHost;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,8 +27,6 @@ final class TcpStream implements AutoCloseable {
      */
     private static final String RATE = "5M";
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(20);
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final Pattern LINE =
             Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
 
@@ -44,29 +41,20 @@ final class TcpStream implements AutoCloseable {
     }
 
     /** Starts a stream, and returns once bytes flow. */
-    static TcpStream between(LabNode from, LabNode to, Path folder) {
+    static TcpStream between(FabricNode from, FabricNode to, Path folder) {
         TcpStream stream =
                 new TcpStream(folder.resolve("iperf3-" + from + "-" + to + "-" + System.nanoTime() + ".log"));
         LabHost receiver = to.host();
-        stream.processes.add(receiver.start(
+        stream.processes.add(receiver.spawn(
                 Map.of(),
                 stream.log,
                 List.of("iperf3", "-s", "-1", "-f", "k", "-i", seconds(INTERVAL), "--forceflush")));
         stream.await("Server listening", 1);
         stream.processes.add(from.host()
-                .start(
+                .spawn(
                         Map.of(),
                         folder.resolve("iperf3-client.log"),
-                        List.of(
-                                "iperf3",
-                                "-c",
-                                to.v4().orElseThrow().toString(),
-                                "-t",
-                                "86400",
-                                "-b",
-                                RATE,
-                                "-l",
-                                "2K")));
+                        List.of("iperf3", "-c", to.v4().toString(), "-t", "86400", "-b", RATE, "-l", "2K")));
         stream.await("Bytes", 5);
         return stream;
     }
@@ -76,13 +64,9 @@ final class TcpStream implements AutoCloseable {
     }
 
     private void await(String word, int times) {
-        long deadline = System.nanoTime() + START_LIMIT.toNanos();
-        while (lines().stream().filter(line -> line.contains(word)).count() < times) {
-            if (System.nanoTime() > deadline) {
-                throw new LabException("no TCP stream flows; see " + log);
-            }
-            LockSupport.parkNanos(POLL_NANOS);
-        }
+        Await.until(
+                "a TCP stream flows; see " + log,
+                () -> lines().stream().filter(line -> line.contains(word)).count() >= times);
     }
 
     private List<String> lines() {

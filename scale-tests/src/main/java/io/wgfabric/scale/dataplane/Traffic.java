@@ -2,13 +2,20 @@ package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.scale.dataplane.Conversations.Direction;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Packages;
+import io.wgfabric.simulation.machine.Trees;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that flows while something is done: datagrams both ways between pairs, and a TCP stream. Afterwards it
@@ -26,10 +33,12 @@ final class Traffic {
      */
     private static final double STALL_MILLIS = 200;
 
-    private final DataPlane plane;
+    private static @Nullable FabricCluster shared;
 
-    Traffic(DataPlane plane) {
-        this.plane = plane;
+    private final FabricCluster fabric;
+
+    Traffic(FabricCluster fabric) {
+        this.fabric = fabric;
     }
 
     /**
@@ -51,7 +60,7 @@ final class Traffic {
             double stallMillis,
             double stallAfterMillis,
             Overflows overflows,
-            Set<LabNode> without) {
+            Set<FabricNode> without) {
 
         /**
          * Returns what must not be; empty if all is well. As many datagrams may be lost as a receiver's system dropped
@@ -91,12 +100,12 @@ final class Traffic {
      * @param without nodes from and to which losses do not count
      */
     Outcome during(
-            String name, List<Pair> pairs, Pair tcpPair, Set<LabNode> without, Function<Conversations, String> act) {
-        try (TcpStream tcp = TcpStream.between(tcpPair.one(), tcpPair.other(), plane.logs());
-                Stalls stalls = Stalls.between(plane, tcpPair.one(), tcpPair.other());
-                Conversations talk = Conversations.start(plane, pairs, PERIOD)) {
-            Overflows before = Overflows.of(plane.nodes());
-            talk.awaitAll(direction -> true, DataPlane.LIMIT);
+            String name, List<Pair> pairs, Pair tcpPair, Set<FabricNode> without, Function<Conversations, String> act) {
+        try (TcpStream tcp = TcpStream.between(tcpPair.one(), tcpPair.other(), fabric.logs());
+                Stalls stalls = Stalls.between(fabric, tcpPair.one(), tcpPair.other());
+                Conversations talk = Conversations.start(fabric, pairs, PERIOD)) {
+            Overflows before = Overflows.of(fabric.nodes());
+            talk.awaitAll(direction -> true, Await.LIMIT);
             stalls.forget();
             int begun = tcp.mark();
             String done = act.apply(talk);
@@ -104,7 +113,7 @@ final class Traffic {
             double stall = stalls.longestMillis();
             long limit = CONTROL_LIMIT.dividedBy(TcpStream.INTERVAL);
             int enough = ended + (int) Math.min(limit, ended - begun);
-            DataPlane.await("TCP goes on", DataPlane.LIMIT, () -> tcp.mark() >= enough);
+            Await.until("TCP goes on", () -> tcp.mark() >= enough);
             double stallAfter = stalls.longestMillis();
             List<Direction> directions = talk.stop();
             Outcome outcome = new Outcome(
@@ -114,10 +123,29 @@ final class Traffic {
                     tcp.between(ended, enough),
                     stall,
                     stallAfter,
-                    Overflows.of(plane.nodes()).since(before),
+                    Overflows.of(fabric.nodes()).since(before),
                     without);
-            DataPlane.report(name, outcome.text() + "\n" + done);
+            Traffic.report(name, outcome.text() + "\n" + done);
             return outcome;
         }
+    }
+
+    /**
+     * Returns three managers and four peers for all suites of this process, with which they go away. Each suite leaves
+     * them as it found them: all up, nothing rotating.
+     */
+    static synchronized FabricCluster shared() {
+        if (shared == null) {
+            Packages.provide(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
+            shared = FabricCluster.of(3, 4).on(FabricCluster.Engine.NETNS).start();
+            shared.awaitMesh().require();
+        }
+        return shared;
+    }
+
+    /** Prints a report, and keeps it in {@code target/dataplane}. */
+    static void report(String name, String text) {
+        System.out.println("\n" + name + "\n" + text);
+        Trees.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
     }
 }

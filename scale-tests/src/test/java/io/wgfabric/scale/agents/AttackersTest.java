@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
+import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.scale.bench.Child;
-import io.wgfabric.scale.bench.FabricManagers;
-import io.wgfabric.scale.bench.Table;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,10 @@ final class AttackersTest {
                 "10 joins: worst",
                 "rotation of a key",
                 "audit chain");
-        try (FabricManagers managers = FabricManagers.start(folder, Attack.jvm("256m"))) {
+        try (FabricCluster managers = FabricCluster.of(3, 0)
+                .on(FabricCluster.Engine.PROCESS)
+                .java(Attack.jvm("256m"))
+                .start()) {
             // The first figures would be those of programs that have just started.
             measure(managers, "start");
             row(table, managers, "nobody", new Attack.Force(0, 1, false, false));
@@ -75,9 +79,9 @@ final class AttackersTest {
         Files.writeString(target.resolve("attackers.txt"), table.toString());
     }
 
-    private void row(Table table, FabricManagers managers, String who, Attack.Force force) throws IOException {
+    private void row(Table table, FabricCluster managers, String who, Attack.Force force) throws IOException {
         try (Attack attack = Attack.begin(folder.resolve(who.replaceAll("\\W", "")), managers, force)) {
-            Child.await("a crowd", CROWDED, () -> attack.last().tried() >= force.strangers());
+            Await.until("a crowd", CROWDED, () -> attack.last().tried() >= force.strangers());
             List<String> served = measure(managers, who);
             assertTrue(attack.isAlive(), "the attacker has ended: " + who);
             List<String> cells = new ArrayList<>(List.of(
@@ -86,14 +90,14 @@ final class AttackersTest {
                     Long.toString(attack.last().asked()),
                     memory(managers)));
             cells.addAll(served);
-            table.row(cells.toArray(String[]::new));
+            table.row(cells.toArray());
         }
     }
 
     /** Measures how clients are served, and returns it as the table's last cells. */
-    private static List<String> measure(FabricManagers managers, String attacker) {
+    private static List<String> measure(FabricCluster managers, String attacker) {
         ControlClient admin = managers.operator();
-        String token = managers.token("peer", 0);
+        String token = managers.createToken(Role.PEER, 0).text();
         Histogram joins = new Histogram(3);
         List<Membership> joined = new ArrayList<>();
         for (int i = 0; i < JOINS; i++) {
@@ -126,7 +130,7 @@ final class AttackersTest {
         assertEquals(REQUESTS, answered, attacker);
         long start = System.nanoTime();
         admin.call("POST", "/v1/signing-keys/config/rotate", null, String.class);
-        Child.await(
+        Await.until(
                 "a new key that signs",
                 ROTATED,
                 () -> config(admin).path("used").asInt()
@@ -168,8 +172,8 @@ final class AttackersTest {
         return String.format(Locale.ROOT, "%.0f ms", micros / 1_000.0);
     }
 
-    private static String memory(FabricManagers managers) throws IOException {
-        double largest = Usage.of(managers.processes()).stream()
+    private static String memory(FabricCluster managers) throws IOException {
+        double largest = Usage.of(Usage.processes(managers)).stream()
                 .mapToDouble(Usage::residentMib)
                 .max()
                 .orElseThrow();

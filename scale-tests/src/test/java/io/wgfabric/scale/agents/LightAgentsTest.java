@@ -3,11 +3,13 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
 import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.scale.bench.FabricManagers;
 import io.wgfabric.scale.report.Event;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +22,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three managers, each a process as the launcher makes it, and light agents in this one: they join, hear of changes,
@@ -45,9 +46,6 @@ final class LightAgentsTest {
     private final int changes = Integer.getInteger("fabric.changes", 30);
     private final RunReport report = new RunReport(MANAGERS + " managers and " + count + " light agents");
 
-    @TempDir
-    private Path folder;
-
     /** Installs native cryptography, as managers do, so that this process takes less of the machine from them. */
     @BeforeAll
     static void useNativeCrypto() {
@@ -64,10 +62,13 @@ final class LightAgentsTest {
     void allJoinAndHearOfEverythingAlsoWhenManagersDie() throws Exception {
         List<String> jvm = List.of(
                 "-XX:+UseSerialGC", "-Xmx" + System.getProperty("fabric.heap", "256m"), "-XX:+ExitOnOutOfMemoryError");
-        try (FabricManagers managers = FabricManagers.start(folder, jvm);
+        try (FabricCluster managers = FabricCluster.of(3, 0)
+                        .on(FabricCluster.Engine.PROCESS)
+                        .java(jvm)
+                        .start();
                 Fleet fleet = new Fleet(managers.apis(), report)) {
             heap(managers, "without agents");
-            join(fleet, managers.token("peer", 0));
+            join(fleet, managers.createToken(Role.PEER, 0).text());
             Spent telling = tellChanges(fleet, managers);
             Spent resting = rest(fleet, managers);
             report.fact(
@@ -76,7 +77,11 @@ final class LightAgentsTest {
                     telling.beyond(resting).toNanos() / 1e3 / changes / count,
                     "µs");
             heap(managers, "with agents");
-            storm(fleet, managers, "the leader is killed", List.of(managers.leader()));
+            storm(
+                    fleet,
+                    managers,
+                    "the leader is killed",
+                    List.of(managers.managers().indexOf(managers.leader())));
             storm(fleet, managers, "all managers are killed", List.of(0, 1, 2));
             count(fleet);
         }
@@ -111,7 +116,7 @@ final class LightAgentsTest {
     }
 
     /** Tells changes through each manager in turn; the next one when all agents have heard of the last. */
-    private Spent tellChanges(Fleet fleet, FabricManagers managers) throws IOException {
+    private Spent tellChanges(Fleet fleet, FabricCluster managers) throws IOException {
         List<String> apis = managers.apis();
         Series acknowledged = report.series("change: acknowledged");
         Series heard = report.series("change: from asking to each agent");
@@ -126,20 +131,22 @@ final class LightAgentsTest {
     }
 
     /** Returns the processes of the managers, and at the end this one, which plays all agents. */
-    private static List<ProcessHandle> processes(FabricManagers managers) {
-        List<ProcessHandle> processes = new ArrayList<>(managers.processes());
+    private static List<ProcessHandle> processes(FabricCluster managers) {
+        List<ProcessHandle> processes = new ArrayList<>(Usage.processes(managers));
         processes.add(ProcessHandle.current());
         return processes;
     }
 
-    private void heap(FabricManagers managers, String when) throws IOException {
+    private void heap(FabricCluster managers, String when) throws IOException {
         for (int i = 0; i < MANAGERS; i++) {
-            String name = FabricManagers.name(i);
+            String name = "m" + (i + 1);
             Path histogram = folder().resolve(name + "-heap-" + when.replace(' ', '-') + ".txt");
             report.fact(
                     name,
                     "live heap " + when,
-                    Usage.liveHeapKib(managers.process(i).toHandle(), histogram) / 1024.0,
+                    Usage.liveHeapKib(
+                                    managers.managers().get(i).local().process().toHandle(), histogram)
+                            / 1024.0,
                     "MiB");
         }
     }
@@ -148,7 +155,7 @@ final class LightAgentsTest {
         return Path.of("target", "agents-" + count);
     }
 
-    private Spent rest(Fleet fleet, FabricManagers managers) throws IOException, InterruptedException {
+    private Spent rest(Fleet fleet, FabricCluster managers) throws IOException, InterruptedException {
         List<ProcessHandle> processes = processes(managers);
         long opened = fleet.counts().opened.sum();
         List<Usage> before = Usage.of(processes);
@@ -159,7 +166,7 @@ final class LightAgentsTest {
         Duration rested = Duration.ofNanos(System.nanoTime() - start);
         List<Usage> after = Usage.of(processes);
         for (int i = 0; i < processes.size(); i++) {
-            String name = i < MANAGERS ? FabricManagers.name(i) : "all agents";
+            String name = i < MANAGERS ? "m" + (i + 1) : "all agents";
             report.fact(name, "CPU at rest, of one processor", after.get(i).percentSince(before.get(i), rested), "%");
             report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
         }
@@ -168,17 +175,17 @@ final class LightAgentsTest {
     }
 
     /** Kills managers, starts them again at once, and changes something that all must hear of. */
-    private void storm(Fleet fleet, FabricManagers managers, String what, List<Integer> killed)
+    private void storm(Fleet fleet, FabricCluster managers, String what, List<Integer> killed)
             throws InterruptedException {
         long opened = fleet.counts().opened.sum();
         long start = System.nanoTime();
         for (int number : killed) {
-            managers.process(number).destroyForcibly().waitFor();
-            report.event(Event.Kind.KILLED, FabricManagers.name(number));
+            managers.managers().get(number).local().process().destroyForcibly().waitFor();
+            report.event(Event.Kind.KILLED, "m" + (number + 1));
         }
         for (int number : killed) {
-            managers.restart(number);
-            report.event(Event.Kind.RESTARTED, FabricManagers.name(number));
+            managers.managers().get(number).resume();
+            report.event(Event.Kind.RESTARTED, "m" + (number + 1));
         }
         List<String> apis = managers.apis();
         List<String> living = IntStream.range(0, MANAGERS)
@@ -192,7 +199,8 @@ final class LightAgentsTest {
                 what + ": all have heard of a change", seconds(Duration.ofNanos(System.nanoTime() - start)), "s");
         report.fact(what, "streams opened", (double) fleet.counts().opened.sum() - opened, "");
         assertEquals(0, deaf, "agents that have not heard of a change");
-        managers.awaitAll();
+        managers.managers().forEach(FabricNode::awaitUp);
+        managers.awaitOneState();
     }
 
     private void count(Fleet fleet) {

@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlClient;
+import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.scale.bench.FabricManagers;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;
+import io.wgfabric.simulation.cluster.FabricCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,19 +67,21 @@ final class SiegeTest {
 
     @Test
     void noMemberNoticesAndEveryDecisionIsKept() throws Exception {
-        try (FabricManagers managers =
-                        FabricManagers.start(folder, Attack.jvm(System.getProperty("fabric.heap", "256m")));
+        try (FabricCluster managers = FabricCluster.of(3, 0)
+                        .on(FabricCluster.Engine.PROCESS)
+                        .java(Attack.jvm(System.getProperty("fabric.heap", "256m")))
+                        .start();
                 Fleet fleet = new Fleet(managers.apis(), report)) {
-            fleet.join(agents, managers.token("peer", 0), 16, JOINED);
+            fleet.join(agents, managers.createToken(Role.PEER, 0).text(), 16, JOINED);
             ControlClient admin = managers.operator();
             long opened = fleet.counts().opened.sum();
             long lost = fleet.counts().lostBeats.sum();
             Attack.Force force = new Attack.Force(strangers, 1, true, true);
             try (Attack attack = Attack.begin(folder.resolve("attack"), managers, force)) {
-                List<Usage> before = Usage.of(managers.processes());
+                List<Usage> before = Usage.of(Usage.processes(managers));
                 live(fleet, managers, admin, System.nanoTime() + length.toNanos());
                 assertTrue(attack.isAlive(), "the attackers have ended");
-                report(before, Usage.of(managers.processes()));
+                report(before, Usage.of(Usage.processes(managers)));
                 report.headline("connections that strangers held at once", (double) attack.mostHeld(), "");
                 Attack.Strike all = attack.last();
                 report.headline("connections that strangers made", (double) all.made(), "");
@@ -97,7 +100,7 @@ final class SiegeTest {
 
     private void report(List<Usage> before, List<Usage> after) {
         for (int i = 0; i < after.size(); i++) {
-            String name = FabricManagers.name(i);
+            String name = "m" + (i + 1);
             report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
             report.fact(name, "of a processor", after.get(i).percentSince(before.get(i), length), "%");
             assertTrue(after.get(i).residentMib() < Attack.MEMORY_MIB, name + " has " + after.get(i));
@@ -105,7 +108,7 @@ final class SiegeTest {
     }
 
     /** Members ask, with kept connections and with new ones, an admin decides, and all agents hear of a change. */
-    private void live(Fleet fleet, FabricManagers managers, ControlClient admin, long end) {
+    private void live(Fleet fleet, FabricCluster managers, ControlClient admin, long end) {
         Series kept = report.series("a member asks over its connection");
         Series fresh = report.series("a member asks over a new connection");
         Series decided = report.series("an admin decides");

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

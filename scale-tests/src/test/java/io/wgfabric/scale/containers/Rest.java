@@ -1,17 +1,16 @@
 package io.wgfabric.scale.containers;
 
 import io.wgfabric.scale.report.RunReport;
-import io.wgfabric.simulation.containers.FabricCluster;
-import io.wgfabric.simulation.containers.FabricNode;
-import io.wgfabric.simulation.containers.ManagerContainer;
-import io.wgfabric.simulation.containers.ProcessUse;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ProcessUse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.DoubleStream;
 
 /** Measures what nodes use of the machine while nothing happens. */
@@ -43,22 +42,19 @@ final class Rest {
     /** Measures all nodes before and after that time. */
     static Rest of(FabricCluster fabric, Duration time) {
         Rest rest = new Rest();
-        Map<FabricNode<?>, Look> before = look(fabric);
-        long end = System.nanoTime() + time.toNanos();
-        while (System.nanoTime() < end) {
-            LockSupport.parkNanos(end - System.nanoTime());
-        }
-        Map<FabricNode<?>, Look> after = look(fabric);
+        Map<FabricNode, Look> before = look(fabric);
+        Await.pass(time);
+        Map<FabricNode, Look> after = look(fabric);
         before.forEach((node, first) -> rest.add(node, first, after.getOrDefault(node, first)));
         return rest;
     }
 
-    private static Map<FabricNode<?>, Look> look(FabricCluster fabric) {
+    private static Map<FabricNode, Look> look(FabricCluster fabric) {
         return fabric.onAll(node -> new Look(System.nanoTime(), node.processes()));
     }
 
-    private void add(FabricNode<?> node, Look first, Look last) {
-        String role = node instanceof ManagerContainer ? "a manager" : "a peer";
+    private void add(FabricNode node, Look first, Look last) {
+        String role = node.isManager() ? "a manager" : "a peer";
         for (ProcessUse process : last.processes()) {
             if (!PROGRAMS.contains(process.name())) {
                 continue;

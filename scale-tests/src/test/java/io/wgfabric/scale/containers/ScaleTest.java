@@ -8,23 +8,20 @@ import io.wgfabric.api.Role;
 import io.wgfabric.scale.report.Event;
 import io.wgfabric.scale.report.Reach;
 import io.wgfabric.scale.report.RunReport;
-import io.wgfabric.simulation.containers.EchoFlow;
-import io.wgfabric.simulation.containers.FabricCluster;
-import io.wgfabric.simulation.containers.FabricNode;
-import io.wgfabric.simulation.containers.JoinTimes;
-import io.wgfabric.simulation.containers.JoinToken;
-import io.wgfabric.simulation.containers.ManagerContainer;
-import io.wgfabric.simulation.containers.PeerContainer;
-import io.wgfabric.simulation.containers.Privilege;
-import io.wgfabric.simulation.containers.Reachability;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinTimes;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.Reachability;
+import io.wgfabric.simulation.lab.Story;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -50,11 +47,10 @@ import tools.jackson.databind.JsonNode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ScaleTest {
-    private static final int MANAGERS = Integer.getInteger("fabric.managers", 3);
-    private static final int PEERS = Integer.getInteger("fabric.peers", 10);
+    private static final int MANAGERS = MustPassTest.MANAGERS;
+    private static final int PEERS = MustPassTest.PEERS;
     private static final int LATE = Integer.getInteger("fabric.late", 10);
     private static final Duration REST = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
-    private static final Privilege PRIVILEGE = Privilege.parse(System.getProperty("fabric.privilege", "net-admin"));
     private static final Path FOLDER = Path.of("target", "scale");
 
     /**
@@ -68,43 +64,28 @@ final class ScaleTest {
 
     private final Instant began = Instant.now().minus(report.elapsed());
 
-    @SuppressWarnings("NullAway.Init")
-    private FabricCluster fabric;
-
-    @SuppressWarnings("NullAway.Init")
-    private Story story;
+    private final FabricCluster fabric = MustPassTest.plan(0).start();
 
     @BeforeAll
     void found() {
-        FabricCluster.assumePossible();
         report.machine();
-        fabric = FabricCluster.of(MANAGERS, 0)
-                .privilege(PRIVILEGE)
-                .progress(Story::tell)
-                .start();
-        story = new Story(fabric);
         report.fact("times", "managers up", seconds(report.elapsed()), "s");
     }
 
     @AfterAll
-    @SuppressWarnings("ConstantValue")
     void remove() throws IOException {
-        if (fabric != null) {
-            Story.tell("report: " + report.write(FOLDER));
-            fabric.close();
-            Story.tell("logs of all nodes: " + fabric.logs());
-        }
+        fabric.close();
+        System.out.println("report: " + report.write(FOLDER) + ", logs of all nodes: " + fabric.logs());
     }
 
     @Test
     @Order(1)
     void everyNodeJoinsAndReachesEveryOther() {
         Duration start = report.elapsed();
-        List<PeerContainer> peers = fabric.addPeers(PEERS);
+        List<FabricNode> peers = fabric.addPeers(PEERS);
         Duration joined = report.elapsed();
         Reachability mesh = assertAllReached("once all have joined", MANAGERS + PEERS);
         Duration meshed = report.elapsed();
-        assertEquals(2 * (MANAGERS + PEERS), story.assertUniqueAddresses());
         peers.forEach(peer -> record("join", peer));
         report.headline("peers", PEERS, "");
         report.headline("first manager's start to all joined", seconds(joined), "s");
@@ -115,17 +96,16 @@ final class ScaleTest {
     }
 
     /** Records the times that a peer took by its own clock, under this kind, and when they were in the run. */
-    private void record(String kind, PeerContainer peer) {
+    private void record(String kind, FabricNode peer) {
         JoinTimes times = peer.joinTimes();
-        Duration start = Duration.between(
-                began, Instant.parse(peer.getContainerInfo().getState().getStartedAt()));
+        Duration start = Duration.between(began, peer.started());
         step(kind + ": process start → certificate", Event.Kind.JOINED, peer, start, times.admitted());
         step(kind + ": process start → first handshake", Event.Kind.FIRST_HANDSHAKE, peer, start, times.handshake());
         step(kind + ": process start → first ping", Event.Kind.FIRST_PING, peer, start, times.ping());
         report.event(start, Event.Kind.STARTED, peer.name());
     }
 
-    private void step(String series, Event.Kind kind, PeerContainer peer, Duration start, Duration took) {
+    private void step(String series, Event.Kind kind, FabricNode peer, Duration start, Duration took) {
         report.series(series).record(took);
         report.event(start.plus(took), kind, peer.name());
     }
@@ -142,7 +122,7 @@ final class ScaleTest {
             }
         }
         report.reach(when, matrix.build());
-        Story.assertComplete(mesh);
+        assertTrue(mesh.require().hasUniqueAddresses(), mesh.nodes()::toString);
         assertEquals(nodes, names.size());
         return mesh;
     }
@@ -162,37 +142,36 @@ final class ScaleTest {
     @Test
     @Order(3)
     void theLeaderDiesWhileOthersJoin() {
-        PeerContainer one = fabric.peers().get(0);
-        PeerContainer other = fabric.peers().get(1);
-        try (EchoFlow there = Story.flow(one, other);
-                EchoFlow back = Story.flow(other, one)) {
+        FabricNode one = fabric.peers().get(0);
+        FabricNode other = fabric.peers().get(1);
+        try (Flow flow = Story.traffic(one, other)) {
+            flow.awaitAnswers(1);
             Duration start = report.elapsed();
             fabric.createToken(Role.PEER, 1);
             report.fact("times", "a token is created", seconds(report.elapsed().minus(start)), "s");
-            ManagerContainer leader = killLeader();
+            FabricNode leader = killLeader();
             Duration killed = report.elapsed();
-            List<PeerContainer> late = fabric.addPeers(LATE);
+            List<FabricNode> late = fabric.addPeers(LATE);
             Duration joined = report.elapsed();
             assertAllReached("while " + leader.name() + " is dead", MANAGERS - 1 + PEERS + LATE);
             report.fact("times", "late peers joined", seconds(joined.minus(killed)), "s");
             late.forEach(peer -> record("join after a kill", peer));
-            Story.assertNoneLost("across the kill of the leader", there, back);
+            assertEquals(0, flow.during(() -> {}).lost(), "across the kill of the leader");
             restart(leader);
         }
         Duration back =
                 assertAllReached("after its return", MANAGERS + PEERS + LATE).took();
         report.fact("times", "all pairs after its return", seconds(back), "s");
-        Story.tell("all managers: " + fabric.awaitOneState());
+        System.out.println("all managers: " + fabric.awaitOneState());
         for (int more = 1; more < REPEATS; more++) {
             restart(killLeader());
-            Story.tell("all managers: " + fabric.awaitOneState());
+            System.out.println("all managers: " + fabric.awaitOneState());
         }
-        assertEquals(2 * (MANAGERS + PEERS + LATE), story.assertUniqueAddresses());
     }
 
     /** Kills the leader, and returns once another manager has given out a token. */
-    private ManagerContainer killLeader() {
-        ManagerContainer leader = fabric.leader();
+    private FabricNode killLeader() {
+        FabricNode leader = fabric.leader();
         leader.kill();
         report.event(Event.Kind.KILLED, leader.name());
         long killed = System.nanoTime();
@@ -201,7 +180,7 @@ final class ScaleTest {
         return leader;
     }
 
-    private void restart(ManagerContainer manager) {
+    private void restart(FabricNode manager) {
         long start = System.nanoTime();
         report.event(Event.Kind.RESTARTED, manager.name());
         manager.restart();
@@ -212,8 +191,8 @@ final class ScaleTest {
     @Order(4)
     void everybodyHearsOfANewPeer() {
         for (int number = 0; number < REPEATS; number++) {
-            List<FabricNode<?>> others = fabric.running();
-            PeerContainer peer = fabric.addPeer(fabric.createToken(Role.PEER, 1), others);
+            List<FabricNode> others = fabric.running();
+            FabricNode peer = fabric.addPeer(fabric.createToken(Role.PEER, 1), others);
             JoinTimes times = peer.joinTimes();
             assertEquals(others.size(), times.answers().size());
             record("single join", peer);
@@ -229,15 +208,15 @@ final class ScaleTest {
     @Test
     @Order(5)
     void keysRotate() {
-        PeerContainer other = fabric.peers().get(REPEATS);
-        for (PeerContainer rotated : fabric.peers().subList(0, REPEATS)) {
-            try (EchoFlow there = Story.flow(rotated, other);
-                    EchoFlow back = Story.flow(other, rotated)) {
+        FabricNode other = fabric.peers().get(REPEATS);
+        for (FabricNode rotated : fabric.peers().subList(0, REPEATS)) {
+            try (Flow flow = Story.traffic(rotated, other)) {
+                flow.awaitAnswers(1);
                 long start = System.nanoTime();
                 report.event(Event.Kind.ROTATED, rotated.name());
                 fabric.rotate(rotated);
                 report.series("rotation: asked → all have both new keys").recordSince(start);
-                Story.assertNoneLost("across the rotation", there, back);
+                assertEquals(0, flow.during(() -> {}).lost(), "across the rotation");
             }
         }
     }
@@ -246,13 +225,13 @@ final class ScaleTest {
     @Order(6)
     void aRevokedTokenAdmitsNobody() {
         JoinToken token = fabric.createToken(Role.PEER, 5);
-        Set<String> members = story.members();
+        List<String> members = fabric.ask("node", "list").findValuesAsString("id");
         JsonNode revoked = fabric.ask("token", "revoke", token.id());
         report.event(Event.Kind.REVOKED, "a token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException refused = assertThrows(LabException.class, () -> fabric.addPeer(token));
         assertTrue(refused.line().contains("was revoked"), refused.line());
-        assertEquals(members, story.members());
+        assertEquals(members, fabric.ask("node", "list").findValuesAsString("id"));
         assertAllReached("at the end", fabric.running().size());
     }
 

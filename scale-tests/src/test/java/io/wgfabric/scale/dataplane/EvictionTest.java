@@ -4,9 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.scale.bench.Table;
-import io.wgfabric.simulation.lab.Fleet;
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,37 +49,38 @@ final class EvictionTest {
     /** The time that an operator may expect, even on a machine that is busy with all of the nodes. */
     private static final Duration BOUND = Duration.ofSeconds(5);
 
-    private final DataPlane plane = DataPlane.open(1, NODES - 1);
+    private final FabricCluster fabric =
+            FabricCluster.of(1, NODES - 1).on(FabricCluster.Engine.NETNS).start();
     private final List<Double> quarantined = new ArrayList<>();
     private final List<Double> removed = new ArrayList<>();
 
     @AfterAll
     void close() {
-        plane.close();
+        fabric.close();
     }
 
-    private LabNode lastPeer() {
-        List<LabNode> peers =
-                plane.fleet().peers().stream().filter(LabNode::isAlive).toList();
+    private FabricNode lastPeer() {
+        List<FabricNode> peers =
+                fabric.peers().stream().filter(FabricNode::isRunning).toList();
         return peers.get(peers.size() - 1);
     }
 
-    private List<LabNode> others(Set<LabNode> without) {
-        return plane.nodes().stream()
-                .filter(node -> node.isAlive() && !without.contains(node))
+    private List<FabricNode> others(Set<FabricNode> without) {
+        return fabric.nodes().stream()
+                .filter(node -> node.isRunning() && !without.contains(node))
                 .toList();
     }
 
     /** Returns for each node the seconds from now until none of the keys was on an interface any more. */
-    private static List<Double> untilGone(List<LabNode> holders, Set<String> keys, Runnable order) {
+    private static List<Double> untilGone(List<FabricNode> holders, Set<String> keys, Runnable order) {
         holders.forEach(node -> assertTrue(
                 Interfaces.peerKeys(node).stream().anyMatch(keys::contains), node + " has no key that could go"));
-        Map<LabNode, Double> gone = new HashMap<>();
+        Map<FabricNode, Double> gone = new HashMap<>();
         long start = System.nanoTime();
         Thread ordering = new Thread(order, "order");
         ordering.start();
-        while (gone.size() < holders.size() && System.nanoTime() - start < DataPlane.LIMIT.toNanos()) {
-            for (LabNode node : holders) {
+        while (gone.size() < holders.size() && System.nanoTime() - start < Await.LIMIT.toNanos()) {
+            for (FabricNode node : holders) {
                 if (!gone.containsKey(node)
                         && Interfaces.peerKeys(node).stream().noneMatch(keys::contains)) {
                     gone.put(node, (System.nanoTime() - start) / 1e9);
@@ -105,25 +110,26 @@ final class EvictionTest {
     @Test
     @Order(1)
     void quarantineTakesTheKeyOffEveryInterfaceAndReleaseBringsItBack() {
-        LabNode node = lastPeer();
-        Set<String> keys = plane.keys(node);
+        fabric.awaitMesh().require();
+        assertFalse(fabric.rest().look("/v1/status").isMissingNode(), "the client is connected before it is timed");
+        FabricNode node = lastPeer();
+        Set<String> keys = fabric.keys(node);
         List<Duration> back = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             quarantined.addAll(untilGone(
                     others(Set.of(node)),
                     keys,
-                    () -> plane.decide("POST", path(node) + "/quarantine", Map.of("reason", "proof"))));
-            DataPlane.await("its own interface goes", DataPlane.LIMIT, () -> !Interfaces.any(node));
-            plane.decide("POST", path(node) + "/release", null);
-            back.add(DataPlane.awaitPairs(others(Set.of()), DataPlane.LIMIT));
+                    () -> fabric.rest().decide("POST", path(node) + "/quarantine", Map.of("reason", "proof"))));
+            Await.until("its own interface goes", () -> !Interfaces.any(node));
+            fabric.rest().decide("POST", path(node) + "/release", null);
+            back.add(fabric.awaitMesh().require().took());
         }
-        DataPlane.report(
-                "quarantine",
-                figures(quarantined) + "\nall pairs up again after its release: " + Rotations.seconds(back));
+        Traffic.report(
+                "quarantine", figures(quarantined) + "\nall pairs up again after its release: " + Times.text(back));
         assertSoon(quarantined);
     }
 
-    private static String path(LabNode node) {
+    private static String path(FabricNode node) {
         return "/v1/nodes/" + node.name();
     }
 
@@ -132,56 +138,46 @@ final class EvictionTest {
     void removalTakesTheKeyOffEveryInterfaceAndTheNodeSaysWhy() {
         Table table = new Table("removed", "its last words");
         for (int round = 0; round < ROUNDS; round++) {
-            LabNode node = round == 0 ? lastPeer() : rejoin();
+            FabricNode node = round == 0 ? lastPeer() : rejoin();
             removed.addAll(untilGone(
                     others(Set.of(node)),
-                    plane.keys(node),
-                    () -> plane.decide("DELETE", path(node) + "?reason=sold", null)));
-            DataPlane.await("its agent ends", DataPlane.LIMIT, () -> !node.isAlive());
+                    fabric.keys(node),
+                    () -> fabric.rest().decide("DELETE", path(node) + "?reason=sold", null)));
+            Await.until("its agent ends", () -> !node.isRunning());
             List<String> words = node.lastWords(2);
             assertFalse(Interfaces.any(node), "it keeps an interface");
             assertTrue(String.join("\n", words).contains("sold"), () -> "it does not say why: " + words);
             table.row(node.name(), words.get(words.size() - 1));
         }
-        DataPlane.report("removal", figures(removed) + "\n" + table);
+        Traffic.report("removal", figures(removed) + "\n" + table);
         assertSoon(removed);
     }
 
     /** Adds a peer in the place of one that went. */
-    private LabNode rejoin() {
-        LabNode node = plane.fleet().add(false);
-        LabNode manager = plane.manager();
-        plane.fleet()
-                .joinPeer(node, plane.fleet().createToken(manager, "peer", 1).token(), manager);
-        node.readOverlay();
-        DataPlane.awaitPairs(others(Set.of()), DataPlane.LIMIT);
+    private FabricNode rejoin() {
+        FabricNode node = fabric.addPeer(fabric.createToken(Role.PEER, 1));
+        fabric.awaitMesh().require();
         return node;
     }
 
     @Test
     @Order(3)
     void aCascadeTakesAllWhoJoinedWithTheTokenOffEveryInterface() {
-        LabNode manager = plane.manager();
+
         List<Double> seconds = new ArrayList<>();
         for (int round = 0; round < Math.max(1, ROUNDS / 3); round++) {
-            Fleet.Issued token = plane.fleet().createToken(manager, "peer", 2);
-            LabNode one = plane.fleet().add(false);
-            LabNode other = plane.fleet().add(false);
-            Set<LabNode> joined = Set.of(one, other);
-            joined.forEach(node -> plane.fleet().joinPeer(node, token.token(), manager));
-            joined.forEach(LabNode::readOverlay);
-            DataPlane.awaitPairs(others(Set.of()), DataPlane.LIMIT);
+            JoinToken token = fabric.createToken(Role.PEER, 2);
+            Set<FabricNode> joined = Set.copyOf(fabric.addPeers(2, token));
+            fabric.awaitMesh().require();
             Set<String> keys = new TreeSet<>(
-                    joined.stream().flatMap(node -> plane.keys(node).stream()).collect(Collectors.toSet()));
-            seconds.addAll(untilGone(
-                    others(joined),
-                    keys,
-                    () -> plane.fleet().ask(manager, "token", "revoke", token.id(), "--cascade")));
-            joined.forEach(node -> DataPlane.await("its interface goes", DataPlane.LIMIT, () -> !Interfaces.any(node)));
-            joined.forEach(node -> plane.decide("DELETE", path(node), null));
-            joined.forEach(node -> DataPlane.await("its agent ends", DataPlane.LIMIT, () -> !node.isAlive()));
+                    joined.stream().flatMap(node -> fabric.keys(node).stream()).collect(Collectors.toSet()));
+            seconds.addAll(
+                    untilGone(others(joined), keys, () -> fabric.ask("token", "revoke", token.id(), "--cascade")));
+            joined.forEach(node -> Await.until("its interface goes", () -> !Interfaces.any(node)));
+            joined.forEach(node -> fabric.rest().decide("DELETE", path(node), null));
+            joined.forEach(node -> Await.until("its agent ends", () -> !node.isRunning()));
         }
-        DataPlane.report("token revoke --cascade of two nodes, with the start of the command", figures(seconds));
+        Traffic.report("token revoke --cascade of two nodes, with the start of the command", figures(seconds));
         assertSoon(seconds);
     }
 }

@@ -2,15 +2,16 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.api.Role;
 import io.wgfabric.scale.dataplane.Conversations.Direction;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
-import io.wgfabric.simulation.lab.Fleet;
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -36,42 +37,43 @@ final class OutageTest {
     /** The time for new sessions: longer than WireGuard waits for an answer before it begins one: 10 s and 5 s. */
     private static final Duration REBUILT = Duration.ofSeconds(30);
 
-    private final DataPlane plane = DataPlane.shared();
+    private final FabricCluster fabric = Traffic.shared();
 
     @Test
     void allPairsTalkOnWhileEveryManagerIsDead() {
-        Fleet fleet = plane.fleet();
-        List<LabNode> managers = fleet.managers();
-        LabNode restarted = plane.node("p2");
-        LabNode rebuilt = plane.node("p3");
-        LabNode ephemeral = joinEphemeral();
-        int nodes = plane.list().size();
-        try (Conversations talk = Conversations.start(plane, Pair.all(plane.nodes()), PERIOD)) {
-            talk.awaitAll(direction -> true, DataPlane.LIMIT);
-            managers.forEach(DataPlane::kill);
-            long dead = System.nanoTime();
-            pause(Duration.ofNanos(OUTAGE.toNanos() / 3));
 
-            DataPlane.kill(restarted);
-            plane.start(restarted);
-            DataPlane.kill(rebuilt);
-            DataPlane.killWireGuard(rebuilt);
+        List<FabricNode> managers = fabric.managers();
+        FabricNode restarted = fabric.node("p2");
+        FabricNode rebuilt = fabric.node("p3");
+        // This node is removed after fifteen seconds of silence, which is less than any outage.
+        FabricNode ephemeral = fabric.addPeer(fabric.createToken(Role.PEER, 1, "--ephemeral", "--grace", "15s"));
+        fabric.awaitMesh().require();
+        int nodes = list().size();
+        try (Conversations talk = Conversations.start(fabric, Pair.all(fabric.nodes()), PERIOD)) {
+            talk.awaitAll(direction -> true, Await.LIMIT);
+            managers.forEach(FabricNode::kill);
+            long dead = System.nanoTime();
+            Await.pass(Duration.ofNanos(OUTAGE.toNanos() / 3));
+
+            restarted.kill();
+            restarted.restart();
+            rebuilt.kill();
+            Interfaces.kill(rebuilt);
             long gone = System.nanoTime();
-            plane.start(rebuilt);
+            rebuilt.restart();
             Duration up = talk.awaitAll(direction -> true, REBUILT);
             double dark = (System.nanoTime() - gone) / 1e9;
-            pause(OUTAGE.minusNanos(System.nanoTime() - dead));
+            Await.pass(OUTAGE.minusNanos(System.nanoTime() - dead));
             double outage = (System.nanoTime() - dead) / 1e9;
             Duration stillUp = talk.awaitAll(direction -> true, Duration.ofSeconds(5));
 
-            plane.startAll(managers);
-            Duration converged =
-                    DataPlane.await("all nodes are online and have the same", DataPlane.LIMIT, () -> agree(nodes));
-            pause(Duration.ofSeconds(5));
+            fabric.restart(managers);
+            Duration converged = Await.until("all nodes are online and have the same", () -> agree(nodes));
+            Await.pass(Duration.ofSeconds(5));
             List<Direction> directions = talk.stop();
             List<Direction> untouched =
                     directions.stream().filter(each -> !each.touches(rebuilt)).toList();
-            DataPlane.report(
+            Traffic.report(
                     String.format(Locale.ROOT, "all managers dead for %.0f s", outage),
                     summary(
                                     "pairs of the node whose WireGuard was killed",
@@ -85,45 +87,21 @@ final class OutageTest {
                                             + " %.1f s after the agent's start)%n",
                                     dark,
                                     up.toMillis() / 1e3)
-                            + "at the end of the outage every pair talked within " + Rotations.seconds(List.of(stillUp))
+                            + "at the end of the outage every pair talked within " + Times.text(stillUp)
                             + "\nafter the managers' return all nodes had the same within "
-                            + Rotations.seconds(List.of(converged)));
+                            + Times.text(converged));
             assertEquals(
                     List.of(),
                     untouched.stream().filter(each -> each.lost() > 0).toList());
-            assertEquals(nodes, plane.list().size(), "nobody is removed for a silence that nobody could hear");
+            assertEquals(nodes, list().size(), "nobody is removed for a silence that nobody could hear");
         } finally {
-            plane.remove(ephemeral);
+            fabric.remove(ephemeral);
         }
-    }
-
-    /** Adds a node that is removed after fifteen seconds of silence, which is less than any outage. */
-    private LabNode joinEphemeral() {
-        LabNode node = plane.fleet().add(false);
-        LabNode manager = plane.manager();
-        JsonNode token = plane.fleet()
-                .ask(
-                        manager,
-                        "token",
-                        "create",
-                        "--role",
-                        "peer",
-                        "--ttl",
-                        "1h",
-                        "--uses",
-                        "1",
-                        "--ephemeral",
-                        "--grace",
-                        "15s");
-        plane.fleet().joinPeer(node, token.path("token").asString(""), manager);
-        node.readOverlay();
-        DataPlane.awaitPairs(plane.nodes(), DataPlane.LIMIT);
-        return node;
     }
 
     /** Whether this many nodes are online, all with the same configuration. */
     private boolean agree(int nodes) {
-        List<JsonNode> rows = plane.list();
+        List<JsonNode> rows = list();
         return rows.size() == nodes
                 && rows.stream().allMatch(row -> row.path("status").asString("").equals("online"))
                 && rows.stream()
@@ -131,14 +109,6 @@ final class OutageTest {
                                 .distinct()
                                 .count()
                         == 1;
-    }
-
-    /** Lets time pass; what happens meanwhile is measured. */
-    private static void pause(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        while (System.nanoTime() < end) {
-            LockSupport.parkNanos(Math.min(end - System.nanoTime(), TimeUnit.SECONDS.toNanos(1)));
-        }
     }
 
     private static String summary(String what, List<Direction> directions) {
@@ -156,5 +126,13 @@ final class OutageTest {
                 sent,
                 lost,
                 gap);
+    }
+
+    private List<JsonNode> list() {
+        return fabric.rest()
+                .decide("GET", "/v1/nodes", null)
+                .path("items")
+                .valueStream()
+                .toList();
     }
 }

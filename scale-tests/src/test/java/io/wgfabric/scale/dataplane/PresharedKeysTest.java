@@ -3,10 +3,11 @@ package io.wgfabric.scale.dataplane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.chaos.Parcel;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,43 +24,36 @@ import org.junit.jupiter.api.TestMethodOrder;
 @Tag("dataplane")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class PresharedKeysTest {
-    private static final Duration LIMIT = DataPlane.LIMIT;
 
-    private final DataPlane plane = DataPlane.shared();
-    private final Rotations rotations = new Rotations(plane);
-    private final Traffic traffic = new Traffic(plane);
+    private final FabricCluster fabric = Traffic.shared();
+    private final Rotations rotations = new Rotations(fabric);
+    private final Traffic traffic = new Traffic(fabric);
 
-    private LabNode peer(int number) {
-        return plane.node("p" + number);
+    private FabricNode peer(int number) {
+        return fabric.node("p" + number);
     }
 
     private Duration set(String state) {
         long start = System.nanoTime();
-        plane.fleet().ask(plane.manager(), "mesh", "set", "--pre-shared-keys", state);
-        DataPlane.await("all nodes have keys for it", LIMIT, this::isDone);
+        fabric.ask("mesh", "set", "--pre-shared-keys", state);
+        Await.until("all nodes have keys for it", Await.LIMIT, this::isDone);
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
     /** Returns whether no node is left to be rotated; no answer, as from a manager that is busy, counts as no. */
     private boolean isDone() {
-        Parcel.Reply mesh = plane.ask(plane.manager(), "GET", "/v1/mesh", null);
-        return mesh.status() == 200
-                && Json.mapper().readTree(mesh.body()).path("toBeRotated").asLong(-1) == 0
-                && plane.nodes().stream().allMatch(rotations::isAtRest);
+        return fabric.rest().look("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+                && fabric.nodes().stream().allMatch(rotations::isAtRest);
     }
 
     /** Returns the pre-shared keys by the names of the two ends, in order; each key as the first end has it. */
     private Map<String, String> presharedKeys() {
         Map<String, String> names = new HashMap<>();
-        for (LabNode node : plane.nodes()) {
-            String own = node.host()
-                    .require("wg", "show", "wgf0", "public-key")
-                    .out()
-                    .strip();
-            names.put(own, node.name());
+        for (FabricNode node : fabric.nodes()) {
+            names.put(node.key(), node.name());
         }
         Map<String, String> keys = new TreeMap<>();
-        for (LabNode node : plane.nodes()) {
+        for (FabricNode node : fabric.nodes()) {
             Interfaces.presharedKeys(node)
                     .forEach((peer, key) -> keys.put(node.name() + " " + names.getOrDefault(peer, peer), key));
         }
@@ -68,7 +62,7 @@ final class PresharedKeysTest {
 
     /** Checks that each pair of nodes has a key of its own, the same at both ends. */
     private void assertEachPairHasOne(Map<String, String> keys) {
-        int nodes = plane.nodes().size();
+        int nodes = fabric.nodes().size();
         assertEquals(nodes * (nodes - 1), keys.size(), keys.keySet().toString());
         assertEquals(nodes * (nodes - 1) / 2, Set.copyOf(keys.values()).size());
         keys.forEach((pair, key) -> {
@@ -80,7 +74,7 @@ final class PresharedKeysTest {
     @Test
     @Order(1)
     void switchedOnAndRotatedTheyCostNoPacket() {
-        List<Pair> pairs = Pair.all(plane.fleet().peers());
+        List<Pair> pairs = Pair.all(fabric.peers());
         Traffic.Outcome outcome =
                 traffic.during("pre-shared keys", pairs, new Pair(peer(1), peer(2)), Set.of(), talk -> {
                     Duration on = set("on");
@@ -96,8 +90,7 @@ final class PresharedKeysTest {
                             assertEquals(key, second.get(pair), pair);
                         }
                     });
-                    return "all seven nodes had them after " + Rotations.seconds(List.of(on)) + "; a rotation: "
-                            + Rotations.seconds(took);
+                    return "all seven nodes had them after " + Times.text(on) + "; a rotation: " + Times.text(took);
                 });
         assertEquals(List.of(), outcome.faults());
     }
@@ -108,34 +101,33 @@ final class PresharedKeysTest {
     void anAgentThatStartsWithoutManagersHasThem() {
         Map<String, String> before = presharedKeys();
         assertEachPairHasOne(before);
-        List<LabNode> managers = plane.fleet().managers();
-        LabNode restarted = peer(2);
-        List<Pair> pairs = Pair.star(restarted, plane.fleet().peers());
-        try (Conversations talk = Conversations.start(plane, pairs, Traffic.PERIOD)) {
-            talk.awaitAll(direction -> true, LIMIT);
-            managers.forEach(DataPlane::kill);
-            DataPlane.kill(restarted);
-            DataPlane.killWireGuard(restarted);
-            plane.start(restarted);
-            Duration up = talk.awaitAll(direction -> true, LIMIT);
+        List<FabricNode> managers = fabric.managers();
+        FabricNode restarted = peer(2);
+        List<Pair> pairs = Pair.star(restarted, fabric.peers());
+        try (Conversations talk = Conversations.start(fabric, pairs, Traffic.PERIOD)) {
+            talk.awaitAll(direction -> true, Await.LIMIT);
+            managers.forEach(FabricNode::kill);
+            restarted.kill();
+            Interfaces.kill(restarted);
+            restarted.restart();
+            Duration up = talk.awaitAll(direction -> true, Await.LIMIT);
             assertEquals(before, presharedKeys());
-            DataPlane.report(
-                    "pre-shared keys without managers", "all pairs talk after " + Rotations.seconds(List.of(up)));
+            Traffic.report("pre-shared keys without managers", "all pairs talk after " + Times.text(up));
         } finally {
-            plane.startAll(managers);
+            fabric.restart(managers);
         }
     }
 
     @Test
     @Order(3)
     void switchedOffTheyCostNoPacket() {
-        DataPlane.await("it is at rest", LIMIT, this::isDone);
-        List<Pair> pairs = Pair.all(plane.fleet().peers());
+        Await.until("it is at rest", Await.LIMIT, this::isDone);
+        List<Pair> pairs = Pair.all(fabric.peers());
         Traffic.Outcome outcome =
                 traffic.during("pre-shared keys go", pairs, new Pair(peer(1), peer(2)), Set.of(), talk -> {
                     Duration off = set("off");
                     assertEquals(Map.of(), presharedKeys());
-                    return "no node had any after " + Rotations.seconds(List.of(off));
+                    return "no node had any after " + Times.text(off);
                 });
         assertEquals(List.of(), outcome.faults());
     }

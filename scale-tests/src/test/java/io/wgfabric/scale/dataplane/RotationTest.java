@@ -2,8 +2,12 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.javalin.server.Settings;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
-import io.wgfabric.simulation.lab.LabNode;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +40,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 final class RotationTest {
     private static final int ROTATIONS = Integer.getInteger("fabric.rotations", 2);
     private static final int KILLS = Integer.getInteger("fabric.kills", 2);
-    private static final Duration LIMIT = DataPlane.LIMIT;
 
     /**
      * The time for which a node is cut off: long enough to be called offline, not so long that the rotation goes on
@@ -44,16 +47,16 @@ final class RotationTest {
      */
     private static final Duration CUT_OFF = Duration.ofSeconds(20);
 
-    private final DataPlane plane = DataPlane.shared();
-    private final Rotations rotations = new Rotations(plane);
-    private final Traffic traffic = new Traffic(plane);
+    private final FabricCluster fabric = Traffic.shared();
+    private final Rotations rotations = new Rotations(fabric);
+    private final Traffic traffic = new Traffic(fabric);
 
-    private LabNode peer(int number) {
-        return plane.node("p" + number);
+    private FabricNode peer(int number) {
+        return fabric.node("p" + number);
     }
 
-    private Traffic.Outcome talking(String name, Set<LabNode> without, Function<Conversations, String> act) {
-        List<Pair> pairs = Pair.star(peer(1), plane.peers());
+    private Traffic.Outcome talking(String name, Set<FabricNode> without, Function<Conversations, String> act) {
+        List<Pair> pairs = Pair.star(peer(1), fabric.peers());
         return traffic.during(name, pairs, new Pair(peer(1), peer(2)), without, act);
     }
 
@@ -65,7 +68,7 @@ final class RotationTest {
     @Order(1)
     void rotationsByHandLoseNothing() {
         assertFlawless(talking("by hand", Set.of(), talk -> {
-            return "rotations: " + Rotations.seconds(rotations.byHand(peer(1), ROTATIONS));
+            return "rotations: " + Times.text(rotations.byHand(peer(1), ROTATIONS));
         }));
     }
 
@@ -75,33 +78,32 @@ final class RotationTest {
         // The age is of all nodes: each of the seven gets new keys again and again, one after the other.
         assertFlawless(talking("unattended, of all seven nodes", Set.of(), talk -> {
             List<Duration> took = new ArrayList<>();
-            plane.fleet().ask(plane.manager(), "mesh", "set", "--rotate-every", "10s");
+            fabric.ask("mesh", "set", "--rotate-every", "10s");
             try {
                 for (int round = 0; round < ROTATIONS; round++) {
-                    took.add(rotations.awaitNewKeys(plane.nodes()));
+                    took.add(rotations.awaitNewKeys(fabric.nodes()));
                 }
             } finally {
-                plane.fleet().ask(plane.manager(), "mesh", "set", "--rotate-every", "never");
+                fabric.ask("mesh", "set", "--rotate-every", "never");
             }
-            DataPlane.await(
-                    "all are at rest", LIMIT, () -> plane.nodes().stream().allMatch(rotations::isAtRest));
-            return "all seven had new keys, begun and ended unasked, after " + Rotations.seconds(took);
+            Await.until("all are at rest", () -> fabric.nodes().stream().allMatch(rotations::isAtRest));
+            return "all seven had new keys, begun and ended unasked, after " + Times.text(took);
         }));
     }
 
     @Test
     @Order(2)
     void severalNodesThatRotateAtOnceLoseNothing() {
-        List<LabNode> three = plane.peers().subList(0, 3);
-        List<Pair> pairs = Pair.all(plane.peers());
+        List<FabricNode> three = fabric.peers().subList(0, 3);
+        List<Pair> pairs = Pair.all(fabric.peers());
         assertFlawless(traffic.during("three at once", pairs, new Pair(peer(1), peer(2)), Set.of(), talk -> {
             List<Duration> took = new ArrayList<>();
             for (int round = 0; round < Math.max(1, ROTATIONS / 3); round++) {
-                Map<LabNode, Set<String>> before = rotations.keys(three);
+                Map<FabricNode, Set<String>> before = rotations.keys(three);
                 three.forEach(rotations::begin);
                 took.add(rotations.awaitEnd(before));
             }
-            return "rotations of three nodes at once: " + Rotations.seconds(took);
+            return "rotations of three nodes at once: " + Times.text(took);
         }));
     }
 
@@ -109,55 +111,54 @@ final class RotationTest {
     @Order(3)
     void aLeaderThatIsKilledInTheMiddleCostsNoPacket() {
         assertFlawless(talking("the leader is killed in the middle", Set.of(), talk -> {
-            LabNode leader = plane.leader();
-            Map<LabNode, Set<String>> before = rotations.keys(List.of(peer(1)));
+            FabricNode leader = fabric.leader();
+            Map<FabricNode, Set<String>> before = rotations.keys(List.of(peer(1)));
             rotations.begin(peer(1));
-            DataPlane.await("pairs move", LIMIT, () -> plane.phase(peer(1)).startsWith("move"));
-            String phase = plane.phase(peer(1));
-            DataPlane.kill(leader);
+            Await.until("pairs move", () -> rotations.phase(peer(1)).startsWith("move"));
+            String phase = rotations.phase(peer(1));
+            leader.kill();
             Duration took;
             try {
                 took = rotations.awaitEnd(before);
             } finally {
-                plane.start(leader);
+                leader.restart();
             }
-            return leader + " led and was killed in " + phase + "; rotation: " + Rotations.seconds(List.of(took));
+            return leader + " led and was killed in " + phase + "; rotation: " + Times.text(took);
         }));
     }
 
     @Test
     @Order(4)
     void aPeerThatIsAwayCostsTheOthersNothingAndCatchesUp() {
-        LabNode away = peer(4);
+        FabricNode away = peer(4);
         assertFlawless(talking("p4 has its cable pulled", Set.of(away), talk -> {
-            DataPlane.plug(away, false);
+            away.cut();
             List<Duration> took;
             try {
                 took = rotations.byHand(peer(1), 1);
             } finally {
-                DataPlane.plug(away, true);
+                away.heal();
             }
-            Duration back = talk.awaitAll(direction -> true, LIMIT);
-            return "rotation: " + Rotations.seconds(took) + "; all pairs of p4 up after its return: "
-                    + Rotations.seconds(List.of(back));
+            Duration back = talk.awaitAll(direction -> true, Await.LIMIT);
+            return "rotation: " + Times.text(took) + "; all pairs of p4 up after its return: " + Times.text(back);
         }));
     }
 
     @Test
     @Order(4)
     void aPeerThatIsCutOffFromTheManagersForAWhileLosesNothing() {
-        LabNode alone = peer(4);
+        FabricNode alone = peer(4);
         assertFlawless(talking("p4 reaches no manager for a while", Set.of(), talk -> {
-            Map<LabNode, Set<String>> before = rotations.keys(List.of(peer(1)));
-            DataPlane.isolate(alone, true);
+            Map<FabricNode, Set<String>> before = rotations.keys(List.of(peer(1)));
+            isolate(alone, true);
             try {
                 rotations.begin(peer(1));
                 LockSupport.parkNanos(CUT_OFF.toNanos());
             } finally {
-                DataPlane.isolate(alone, false);
+                isolate(alone, false);
             }
-            return "cut off for " + Rotations.seconds(List.of(CUT_OFF)) + "; rotation over after another "
-                    + Rotations.seconds(List.of(rotations.awaitEnd(before)));
+            return "cut off for " + Times.text(CUT_OFF) + "; rotation over after another "
+                    + Times.text(List.of(rotations.awaitEnd(before)));
         }));
     }
 
@@ -166,23 +167,23 @@ final class RotationTest {
     void aRotationWhoseNodeStopsIsGivenUpAndItsPairsStay() {
         assertFlawless(talking("p1's agent stops in the middle", Set.of(), talk -> {
             rotations.begin(peer(1));
-            DataPlane.await("pairs move", LIMIT, () -> plane.phase(peer(1)).startsWith("move"));
-            String phase = plane.phase(peer(1));
-            DataPlane.kill(peer(1));
-            Duration given = DataPlane.await("it is given up", LIMIT, () -> rotations.isAtRest(peer(1)));
+            Await.until("pairs move", () -> rotations.phase(peer(1)).startsWith("move"));
+            String phase = rotations.phase(peer(1));
+            peer(1).kill();
+            Duration given = Await.until("it is given up", () -> rotations.isAtRest(peer(1)));
             Duration still = talk.awaitAll(direction -> true, Duration.ofSeconds(5));
-            plane.start(peer(1));
-            Duration settled = DataPlane.await("it is at rest", LIMIT, () -> isSettled(peer(1)));
-            return "killed in " + phase + "; over after " + Rotations.seconds(List.of(given))
+            peer(1).restart();
+            Duration settled = Await.until("it is at rest", () -> isSettled(peer(1)));
+            return "killed in " + phase + "; over after " + Times.text(given)
                     + "; all pairs talk then ("
-                    + Rotations.seconds(List.of(still)) + "), settled "
-                    + Rotations.seconds(List.of(settled)) + " after its return";
+                    + Times.text(still) + "), settled "
+                    + Times.text(settled) + " after its return";
         }));
     }
 
-    private boolean isSettled(LabNode node) {
+    private boolean isSettled(FabricNode node) {
         return rotations.isAtRest(node)
-                && plane.show(node).path("status").asString("").equals("online");
+                && rotations.show(node).path("status").asString("").equals("online");
     }
 
     @Test
@@ -193,16 +194,16 @@ final class RotationTest {
         assertFlawless(talking("kill -9 of the rotating agent, seed " + seed, Set.of(), talk -> {
             StringBuilder told = new StringBuilder();
             for (int kill = 0; kill < KILLS; kill++) {
-                Map<LabNode, Set<String>> before = rotations.keys(List.of(peer(1)));
+                Map<FabricNode, Set<String>> before = rotations.keys(List.of(peer(1)));
                 rotations.begin(peer(1));
                 int millis = random.nextInt(2_500);
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis));
-                String phase = plane.phase(peer(1));
-                DataPlane.kill(peer(1));
-                plane.start(peer(1));
-                Duration over = DataPlane.await("the rotation ends", LIMIT, () -> isSettled(peer(1)));
+                String phase = rotations.phase(peer(1));
+                peer(1).kill();
+                peer(1).restart();
+                Duration over = Await.until("the rotation ends", () -> isSettled(peer(1)));
                 boolean turned =
-                        plane.keys(peer(1)).stream().noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
+                        fabric.keys(peer(1)).stream().noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
                 Duration talked = talk.awaitAll(direction -> true, Duration.ofSeconds(10));
                 told.append("killed after ")
                         .append(millis)
@@ -211,12 +212,24 @@ final class RotationTest {
                         .append(": ")
                         .append(turned ? "completed" : "given up")
                         .append(" after ")
-                        .append(Rotations.seconds(List.of(over)))
+                        .append(Times.text(over))
                         .append(", all pairs talk after ")
-                        .append(Rotations.seconds(List.of(talked)))
+                        .append(Times.text(talked))
                         .append('\n');
             }
             return told.toString();
         }));
+    }
+
+    /** Cuts a peer off from all managers, or lets it talk to them again; its tunnels carry packets all the while. */
+    private static void isolate(FabricNode peer, boolean cut) {
+        String rules = """
+                add table inet cut
+                add chain inet cut in { type filter hook input priority 0 ; }
+                add rule inet cut in tcp sport %1$d drop
+                add chain inet cut out { type filter hook output priority 0 ; }
+                add rule inet cut out tcp dport %1$d drop
+                """;
+        peer.host().require("nft", cut ? rules.formatted(Settings.DEFAULT_PORT) : "delete table inet cut");
     }
 }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.scale.docs.Transcript.Entry;
 import io.wgfabric.scale.docs.Walk.Done;
-import io.wgfabric.simulation.netns.LabNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +36,6 @@ final class PicturesTest {
 
     @Test
     void picturesAreMade() throws IOException {
-        LabNetwork.sweep();
         try (Walk walk = new Walk(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
             for (String line : STAGE) {
                 assertEquals(0, walk.type(Entry.of(line)).status(), line);

@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.scale.docs.Transcript.Entry;
 import io.wgfabric.scale.docs.Walk.Done;
-import io.wgfabric.simulation.netns.LabException;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,7 +40,6 @@ final class RunbookTest {
         Transcript document = Transcript.read(Path.of("..", "docs", name));
         assertEquals(List.of(), document.strays(), "code that belongs to no command");
         List<String> wrong = new ArrayList<>();
-        LabNetwork.sweep();
         try (Walk walk = new Walk(document.machines())) {
             String section = "";
             for (Entry entry : document.entries()) {

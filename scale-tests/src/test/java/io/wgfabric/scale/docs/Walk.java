@@ -1,10 +1,11 @@
 package io.wgfabric.scale.docs;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.scale.chaos.ManagerProgram;
-import io.wgfabric.scale.docs.Machine.Printed;
+import io.wgfabric.scale.docs.Keyboard.Printed;
 import io.wgfabric.scale.docs.Transcript.Entry;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,7 +52,7 @@ final class Walk implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(100);
 
     private final LabNetwork network = LabNetwork.open(LabNetwork.Layout.ROUTED);
-    private final Map<String, Machine> machines = new LinkedHashMap<>();
+    private final Map<String, Keyboard> machines = new LinkedHashMap<>();
     private final Map<String, String> tokens = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
 
@@ -67,7 +69,7 @@ final class Walk implements AutoCloseable {
         Path site = network.folder().resolve("site");
         Path bin = Files.createDirectories(site.resolve("bin"));
         Files.createDirectories(site.resolve("desk"));
-        List<String> program = ManagerProgram.ofThisProcess().fabric();
+        List<String> program = new ArrayList<>(Jvm.fabric(Jvm.QUICK));
         String main = program.remove(program.size() - 1);
         Path fabric = Files.writeString(
                 bin.resolve("fabric"),
@@ -75,15 +77,15 @@ final class Walk implements AutoCloseable {
         Files.setPosixFilePermissions(fabric, PosixFilePermissions.fromString("rwxr-xr-x"));
         StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
         for (String name : names) {
-            Address address = Address.parse("10.77.0." + (11 + machines.size()));
-            machines.put(name, new Machine(name, network.add(name.replace("-", ""), address), site));
+            String address = "10.77.0." + (11 + machines.size());
+            machines.put(name, new Keyboard(name, network.add(name.replace("-", ""), address), site));
             hosts.append(address + " " + name + " " + name + ".example.net\n");
         }
         Files.writeString(site.resolve("hosts"), hosts);
     }
 
-    private Machine machine(String name) {
-        Machine machine = machines.get(name);
+    private Keyboard machine(String name) {
+        Keyboard machine = machines.get(name);
         if (machine == null) {
             throw new LabException("there is no machine " + name);
         }
@@ -91,14 +93,13 @@ final class Walk implements AutoCloseable {
     }
 
     void crash(String name) {
-        machine(name).crash();
+        machine(name).host().powerOff();
     }
 
     /** Gives a machine the same address in 10.78.0.0/16 instead of the one that it had. */
     void move(String name) {
         LabHost host = machine(name).host();
-        network.addAddress(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
-        network.removeAddress(host, host.address());
+        network.move(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
     }
 
     /** A command as it was typed, with today's ids, and its output, with {@code TOKEN} for whatever admits. */
@@ -107,7 +108,7 @@ final class Walk implements AutoCloseable {
     Done type(Entry entry) {
         String command = ID.matcher(entry.command())
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(kind(id.group()), id.group())));
-        Machine machine = machine(entry.machine());
+        Keyboard machine = machine(entry.machine());
         if (command.equals("^C")) {
             machine.interrupt();
             return new Done(command, List.of(), 0);
@@ -128,6 +129,7 @@ final class Walk implements AutoCloseable {
                     && !Likeness.of(entry.output(), printed.lines())
                     && !UNWRITTEN.contains(entry.output())
                     && System.nanoTime() < deadline) {
+                Await.pass(Duration.ofMillis(500));
                 printed = machine.run(line);
             }
         }

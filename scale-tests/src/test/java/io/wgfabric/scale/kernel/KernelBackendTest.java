@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.lab.NeighbourLab;
+import io.wgfabric.scale.nat.Neighbour;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +74,7 @@ final class KernelBackendTest {
         String fabric = Path.of("..", "fabric").toRealPath().toString();
         run(BUILD_SECONDS, fabric, "--version");
         Path neighbours = Path.of("target", "neighbours").toAbsolutePath();
-        NeighbourLab.write(neighbours);
+        Neighbour.write(neighbours);
         Path folder = Path.of("src", "kernel").toAbsolutePath();
         Path output = run(
                 LIMIT_SECONDS,

@@ -1,39 +1,67 @@
 package io.wgfabric.scale.nat;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.lab.AddressLab;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Machines get other addresses; prints one table. Needs root and what {@code fabric lab} needs. */
-@Tag("nat")
-final class AddressTest {
-    private static final Duration WORST = Duration.ofSeconds(10);
-
+/** The machines of one manager and two peers get other addresses: the old one is gone at once, and nobody is told. */
+class AddressTest extends LabTest {
     /** {@code -Daddress.rounds=20} makes the table of docs/NEIGHBOURS.md. */
     private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void nodesAndManagerFindEachOtherAgain(boolean named) {
-        AddressLab lab = AddressLab.start(named);
-        try {
-            for (int round = 0; round < ROUNDS; round++) {
-                if (!named) {
-                    assertIsSoon(lab.movePeer());
-                }
-                assertIsSoon(lab.moveManager());
-            }
-        } finally {
-            LabTest.end(lab);
-        }
+    private static final String NAME = "managers.example";
+
+    private final FabricNode manager = fabric.prepare(Role.MGMT);
+    private final List<LabHost> hosts = List.of(manager.host(), host("a"), host("b"));
+    private final boolean named;
+    private int moves;
+
+    AddressTest() {
+        this(false);
     }
 
-    private static void assertIsSoon(AddressLab.Row row) {
-        assertTrue(row.pairs().compareTo(WORST) <= 0, row::toString);
-        assertTrue(row.control().compareTo(WORST) <= 0, row::toString);
+    AddressTest(boolean named) {
+        super(
+                FabricCluster.of(1, 2).routed().open(),
+                "moves",
+                "by name",
+                "all pairs, worst",
+                "manager heard, median",
+                "worst");
+        this.named = named;
+        hosts.forEach(host -> host.setName(NAME, manager.address()));
+        manager.begin(null, "--advertise", named ? NAME : manager.address().toString());
+        manager.awaitUp();
+        hosts.stream().skip(1).forEach(fabric::addPeer);
+        countInClear(network.wire(), manager);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "m1"})
+    void nodesAndManagerFindEachOtherAgain(String moved) {
+        List<Duration> pairs = new ArrayList<>();
+        List<Duration> control = new ArrayList<>();
+        for (int round = 0; round < ROUNDS; round++) {
+            network.move(fabric.node(moved).host(), Address.parse("203.0.113." + ++moves));
+            hosts.forEach(host -> host.setName(NAME, manager.address()));
+            long start = System.nanoTime();
+            pairs.add(fabric.awaitMesh().require().took());
+            assertTrue(hearManagers(fabric.nodes()));
+            control.add(Times.since(start));
+        }
+        table.row(moved, named, Times.worst(pairs), Times.median(control), Times.worst(control));
+        assertAtMost(10, Times.worst(control));
+        assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 }

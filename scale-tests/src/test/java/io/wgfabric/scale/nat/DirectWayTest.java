@@ -1,49 +1,90 @@
 package io.wgfabric.scale.nat;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.lab.DirectWayLab;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** A firewall comes between two peers that talk. */
-final class DirectWayTest extends LabTest<DirectWayLab> {
-    private static final Duration MEDIAN = Duration.ofSeconds(3);
-    private static final Duration WORST = Duration.ofSeconds(6);
-    private static final Duration AT_REST = Duration.ofSeconds(15);
-
+/** A firewall comes between two peers: a rule at one end drops what WireGuard sends to the other, or gets from it. */
+final class DirectWayTest extends LabTest {
     /** {@code -Ddirect.rounds=20} makes the table of docs/DATAPLANE.md. */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);
 
+    private static final Duration INTERVAL = Duration.ofMillis(50);
+
+    /** The number of answers after which an agent knows that the two talk, since at rest it looks every 5 s. */
+    private static final int TALK = 110;
+
+    /** Drops the packets before the connection tracking, so that what was let through before counts for nothing. */
+    private static final String DROP = """
+            table inet lab-between {
+              chain cut {
+                type filter hook %s priority -400;
+                ip %s %s udp dport { 51820, 51821 } drop
+              }
+            }
+            """;
+
+    private final FabricNode a = peer("a");
+    private final FabricNode b = peer("b");
+
     DirectWayTest() {
-        super(DirectWayLab::start);
+        super(2, "rule at", "silence; at rest until both know", "direct again after", "on the way back");
+        countInClear(network.wire(), a);
     }
 
-    @Order(1)
     @Test
     void whoTalksIsSilentForSecondsWhenTheDirectWayDies() {
-        List<Duration> silences = rounds(round -> lab().dies(round % 2, round / 2 % 2 == 0));
-        assertTrue(silences.get(silences.size() / 2).compareTo(MEDIAN) <= 0, silences::toString);
-        assertTrue(silences.get(silences.size() - 1).compareTo(WORST) <= 0, silences::toString);
+        List<Duration> silences = new ArrayList<>();
+        for (int round = 0; round < ROUNDS; round++) {
+            FabricNode end = round % 2 == 0 ? a : b;
+            boolean incoming = round / 2 % 2 == 0;
+            Flow talk = a.echo(b.v4(), INTERVAL);
+            talk.awaitAnswers(TALK);
+            cut(end, incoming);
+            talk.awaitAnswers(10);
+            Flow back = a.echo(b.v4(), INTERVAL);
+            silences.add(talk.stop().longest());
+            Duration took = mend(end);
+            back.awaitAnswers(30);
+            PingCount count = back.stop();
+            table.row(end + (incoming ? ", incoming" : ", outgoing"), silences.get(round), took, count);
+            assertTrue(count.lost() <= 1, "at most the packet that is on its way: " + count);
+        }
+        assertAtMost(3, Times.median(silences));
+        assertAtMost(6, Times.worst(silences));
+        assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 
-    @Order(2)
     @Test
     void atRestBothEndsKnowSoon() {
-        List<Duration> times = rounds(round -> lab().diesAtRest(round % 2));
-        assertTrue(times.get(times.size() - 1).compareTo(AT_REST) <= 0, times::toString);
+        a.machine().awaitAnswer(b.v4());
+        for (int round = 0; round < ROUNDS; round++) {
+            FabricNode end = round % 2 == 0 ? a : b;
+            Duration known = cut(end, true);
+            table.row(end + ", at rest", known, mend(end), "-");
+            assertAtMost(15, known);
+        }
     }
 
-    /** Returns the silence of each round, the shortest first. */
-    private static List<Duration> rounds(IntFunction<DirectWayLab.Row> each) {
-        return IntStream.range(0, ROUNDS)
-                .mapToObj(each)
-                .map(DirectWayLab.Row::silence)
-                .sorted()
-                .toList();
+    private Duration cut(FabricNode end, boolean incoming) {
+        end.host()
+                .nft(DROP.formatted(
+                        incoming ? "prerouting" : "output",
+                        incoming ? "saddr" : "daddr",
+                        (end == a ? b : a).address()));
+        return await("both leave the dead way", () -> !a.isDirect(b) && !b.isDirect(a));
+    }
+
+    private Duration mend(FabricNode end) {
+        end.host().nft("delete table inet lab-between");
+        return await("the two meet again", () -> a.isDirect(b) && b.isDirect(a));
     }
 }

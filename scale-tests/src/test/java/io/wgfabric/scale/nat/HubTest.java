@@ -1,89 +1,127 @@
 package io.wgfabric.scale.nat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.simulation.lab.HubLab;
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Shell;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** Peers are spokes of a hub, with real packets. */
-final class HubTest extends LabTest<HubLab> {
-    /**
-     * The time until another hub takes over: three echo requests are lost and nothing is heard for 8 s, and then both
-     * ends move.
-     */
-    private static final Duration TAKEOVER = Duration.ofSeconds(20);
+/** Three managers are the hubs of two spokes, and behind one of these is a printer. */
+final class HubTest extends LabTest {
+    private final FabricNode spoke = peer("s1");
+    private final FabricNode router = peer("s2");
+    private final Address printer = behind(router, "10.3.1.2");
 
     HubTest() {
-        super(HubLab::start);
+        super(3, "story", "measured");
+        become("hub");
     }
 
-    private static HubLab.Row good(HubLab.Row row) {
-        assertTrue(row.reached(), row.toString());
-        return row;
+    private void become(String topology) {
+        fabric.ask("mesh", "set", "--topology", topology);
+        boolean direct = topology.equals("mesh");
+        await(
+                "a topology of " + topology,
+                () -> spoke.isDirect(router) == direct
+                        && router.isDirect(spoke) == direct
+                        && spoke.reaches(router.v4()));
     }
 
-    private static void assertLossless(HubLab.Row row) {
-        assertEquals(0, good(row).lost(), row.toString());
+    /** Counts echo requests between the spokes: IPv4 one way, IPv6 the other. */
+    private PingCount during(String story, Runnable event) {
+        PingCount count = spoke.echo(router.v4()).and(router.echo(spoke.v6())).during(event);
+        table.row(story, count);
+        return count;
+    }
+
+    /** Returns the hub that has the pools at the spoke. */
+    private Optional<FabricNode> hub() {
+        return fabric.managers().stream()
+                .filter(hub -> spoke.allowed(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
+                .findFirst();
     }
 
     @Order(1)
     @Test
     void spokesTalkThroughAHub() {
-        assertLossless(lab().spokesTalk());
+        assertEquals(
+                0,
+                during("nothing happens", () -> Await.pass(Duration.ofSeconds(3)))
+                        .lost());
     }
 
     @Order(2)
     @Test
     void aNetworkBehindASpokeIsReachedThroughTheHubOnceItIsApproved() {
-        assertLossless(lab().networkBehindASpoke());
+        router.fabric("peer", "offer", "10.3.1.0/24");
+        assertFalse(spoke.reaches(printer));
+        approve(router, "10.3.1.0/24");
+        table.row("a network behind a spoke is approved", spoke.machine().awaitAnswer(printer));
+        assertEquals(0, spoke.echo(printer).during(() -> fabric.rotate(router)).lost());
     }
 
     @Order(3)
     @Test
-    void aNetworkThatNobodyApprovedIsNotReached() {
-        good(lab().nothingThatWasNotApproved());
+    void aSpokeDoesNotReachOnItsOwnAccountWhatNobodyApproved() {
+        FabricNode hub = fabric.manager();
+        Address secret = network.addBehind(hub.host(), "secret", "10.4.1.2").address();
+        String allowed = String.join(",", Shell.words(spoke.allowed(hub), secret));
+        during("a network that is not approved", () -> {
+            spoke.host()
+                    .sh("ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3", secret, hub.key(), allowed);
+            assertFalse(spoke.reaches(secret));
+        });
     }
 
     @Order(4)
     @Test
-    void aSpokesKeysRotateWithoutALoss() {
-        assertLossless(lab().spokeRotates());
+    void keysRotateWithoutALoss() {
+        assertEquals(
+                0, during("a spoke's keys rotate", () -> fabric.rotate(spoke)).lost());
+        assertEquals(
+                0,
+                during("the hub's keys rotate", () -> fabric.rotate(hub().orElseThrow()))
+                        .lost());
     }
 
     @Order(5)
     @Test
-    void theHubsKeysRotateWithoutALoss() {
-        assertLossless(lab().hubRotates());
+    void anotherHubTakesOver_andTheFirstOneCarriesAgainWhenItIsBack() {
+        FabricNode first = hub().orElseThrow();
+        // Three echo requests are lost and nothing is heard for 8 s; then both ends move.
+        assertAtMost(20, during("the hub's cable is pulled", first::cut).longest());
+        during("it is plugged in again", () -> {
+            first.heal();
+            await("it carries again", () -> hub().equals(Optional.of(first)));
+        });
     }
 
     @Order(6)
     @Test
-    void anotherHubTakesOver() {
-        HubLab.Row row = good(lab().hubDies());
-        assertTrue(row.longest().compareTo(TAKEOVER) < 0, row.toString());
+    void theTopologyChangesWhileItRuns() {
+        assertAtMost(2, during("hub becomes mesh", () -> become("mesh")).longest());
+        assertAtMost(2, during("mesh becomes hub", () -> become("hub")).longest());
     }
 
     @Order(7)
     @Test
-    void theFirstHubCarriesAgainWhenItIsBack() {
-        good(lab().hubReturns());
-    }
-
-    @Order(8)
-    @Test
-    void theTopologyChangesWhileItRuns() {
-        HubLab.Row mesh = good(lab().becomesAMesh());
-        assertTrue(mesh.longest().compareTo(Duration.ofSeconds(2)) < 0, mesh.toString());
-        HubLab.Row hub = good(lab().becomesHubs());
-        assertTrue(hub.longest().compareTo(Duration.ofSeconds(2)) < 0, hub.toString());
-    }
-
-    @Order(9)
-    @Test
     void aQuarantinedSpokeReachesNobody() {
-        good(lab().quarantinedSpoke());
+        Set<Address> all = new HashSet<>(spoke.overlay());
+        fabric.managers().forEach(hub -> all.add(hub.v4()));
+        fabric.ask("node", "quarantine", router.name(), "--reason", "odd traffic");
+        table.row(
+                "a spoke is quarantined",
+                await("it is cut off", () -> router.unreachable(all).equals(all) && !spoke.reaches(printer)));
+        fabric.ask("node", "release", router.name());
+        spoke.machine().awaitAnswer(router.v4());
     }
 }

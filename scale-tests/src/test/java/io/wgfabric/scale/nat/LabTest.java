@@ -1,55 +1,112 @@
 package io.wgfabric.scale.nat;
 
-import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.lab.StoryLab;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.LabNetwork;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * Tells stories in one laboratory, in their order, and prints its table. Needs root, what {@code fabric lab} needs, and
- * nft. {@code -Dnat.keepLogs=true} leaves the logs of all nodes.
- */
+/** Tells stories of one fabric in network namespaces, in their order, and prints a table. Needs root and nft. */
 @Tag("nat")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-abstract class LabTest<L extends StoryLab> {
-    private final Supplier<L> begin;
-    private @Nullable L lab;
+abstract class LabTest {
+    static final Duration LIMIT = Duration.ofSeconds(60);
 
-    LabTest(Supplier<L> begin) {
-        this.begin = begin;
+    /** The table of {@link #countInClear}. */
+    static final String IN_CLEAR = "lab-clear";
+
+    final FabricCluster fabric;
+    final LabNetwork network;
+    final Table table;
+    private int hosts;
+
+    LabTest(int managers, String... headings) {
+        this(FabricCluster.of(managers, 0).routed().start(), headings);
     }
 
-    @BeforeAll
-    final void start() {
-        lab = begin.get();
+    LabTest(FabricCluster fabric, String... headings) {
+        this.fabric = fabric;
+        network = fabric.network();
+        table = new Table(headings);
     }
 
     @AfterAll
     final void end() {
-        if (lab != null) {
-            end(lab);
-        }
+        System.out.println(table + "logs: " + fabric.logs());
+        fabric.close();
     }
 
-    static void end(StoryLab lab) {
-        lab.table().forEach(System.out::println);
-        if (Boolean.getBoolean("nat.keepLogs")) {
-            System.out.println(lab.keepLogs());
-        }
-        lab.close();
+    /** Adds a machine in 198.51.100.0/24, where no manager is. */
+    final LabHost host(String name) {
+        return network.add(name, "198.51.100." + ++hosts);
     }
 
-    final L lab() {
-        L opened = lab;
-        assertNotNull(opened);
-        return opened;
+    final FabricNode peer(String name) {
+        return fabric.addPeer(host(name));
+    }
+
+    /** Adds a machine without an agent behind a node; it answers that node alone. */
+    final Address behind(FabricNode router, String address) {
+        LabHost host = network.addBehind(router.host(), "behind" + ++hosts, address);
+        network.answerRouterAlone(host);
+        return host.address();
+    }
+
+    /** Lets a node offer networks, and an operator approve them. */
+    final void route(FabricNode router, Object networks) {
+        router.fabric("peer", "offer", networks);
+        approve(router, networks);
+    }
+
+    final void approve(FabricNode router, Object networks) {
+        fabric.ask("node", "routes", router.name(), "--approve", networks.toString());
+    }
+
+    /** Changes the fabric by a new name, and returns whether the agents of these nodes hear of it. */
+    final boolean hearManagers(List<FabricNode> nodes) {
+        String name = "news" + System.nanoTime();
+        fabric.ask("dns", "add", name, "CNAME", "m1");
+        return Await.holds(
+                LIMIT,
+                () -> nodes.stream()
+                        .allMatch(node -> Trees.read(node.host().data().resolve("netmap.jws"), 0)
+                                        .contains(name)
+                                || node.host().read("/etc/hosts").contains(name)));
+    }
+
+    /** Counts the packets of a node's pools that arrive at the wire, or leave a host, outside the fabric's tunnels. */
+    final void countInClear(LabHost host, FabricNode node) {
+        String hook = host == network.wire() ? "prerouting priority -400" : "postrouting priority 400";
+        host.nft("""
+        table inet lab-clear {
+          chain seen {
+            type filter hook %3$s; oifname { "lo", "wgf0", "wgf1" } accept
+            ip saddr %1$s counter; ip daddr %1$s counter; ip6 saddr %2$s counter; ip6 daddr %2$s counter
+          }
+        }
+        """.formatted(Prefix.of(node.v4(), 16), Prefix.of(node.v6(), 48), hook));
+    }
+
+    static Duration await(String what, BooleanSupplier condition) {
+        return Await.until(what, LIMIT, condition);
+    }
+
+    static void assertAtMost(int seconds, Duration time) {
+        assertTrue(time.compareTo(Duration.ofSeconds(seconds)) <= 0, time + " is more than " + seconds + " s");
     }
 }

@@ -1,99 +1,157 @@
 package io.wgfabric.scale.nat;
 
+import static io.wgfabric.simulation.netns.Nat.Mapping.DEPENDENT;
+import static io.wgfabric.simulation.netns.Nat.Mapping.INDEPENDENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.simulation.lab.NatLab;
-import io.wgfabric.simulation.lab.NatLab.Way;
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.Nat;
 import io.wgfabric.simulation.netns.Nat.Mapping;
 import java.time.Duration;
-import org.junit.jupiter.api.Order;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Two peers find a way through the NATs between them, direct or relayed, with real packets. */
-final class NatTest extends LabTest<NatLab> {
-    /** The longest outage: a dead way is noticed within 15 s; then the new one is told, and tried. */
-    private static final Duration OUTAGE = Duration.ofSeconds(20);
+/** Two new peers for each story find a way through the NATs between them, direct or relayed. */
+final class NatTest extends LabTest {
+    /** The longest outage in seconds: a dead way is noticed within 15 s; then the new one is told, and tried. */
+    private static final int OUTAGE = 20;
+
+    private static final Duration STAYS = Duration.ofSeconds(20);
+
+    private final List<Nat> nats = new ArrayList<>();
+    private int sites;
 
     NatTest() {
-        super(NatLab::start);
+        super(2, "story", "first answer", "direct", "measured");
     }
 
-    private static NatLab.Row direct(NatLab.Row row) {
-        assertEquals(Way.DIRECT, row.way(), row.toString());
-        assertNotNull(row.first(), row.toString());
-        return row;
+    /** @param mapping null for a machine without a NAT */
+    private LabHost site(@Nullable Mapping mapping) {
+        LabHost outside = host("r" + ++sites);
+        if (mapping == null) {
+            return outside;
+        }
+        nats.add(Nat.on(outside, mapping, 51_820));
+        return network.addBehind(outside, "n" + sites, "10.1." + sites + ".2");
     }
 
-    @Order(1)
-    @Test
-    void twoOpenPeersAreDirectAndLoseNothing() {
-        assertEquals(0, direct(lab().meet("both open", null, null)).lost());
+    /** Lets two peers join, and counts from their first answer until an event is over. The second one begins. */
+    private PingCount meet(String story, LabHost first, LabHost second, Runnable event) {
+        FabricNode one = fabric.addPeer(first);
+        FabricNode two = fabric.addPeer(second);
+        Duration answered = second.awaitAnswer(one.v4());
+        PingCount count = two.echo(one.v4()).during(event);
+        table.row(story, answered, isDirect(), count);
+        return count;
     }
 
-    @Order(2)
-    @Test
-    void onePeerBehindANatIsDirect() {
-        assertEquals(
-                0,
-                direct(lab().meet("one behind a NAT", Mapping.INDEPENDENT, null))
-                        .lost());
+    private boolean isDirect() {
+        List<FabricNode> pair = fabric.peers();
+        return pair.get(0).isDirect(pair.get(1)) && pair.get(1).isDirect(pair.get(0));
     }
 
-    @Order(3)
-    @Test
-    void onePeerBehindASymmetricNatIsDirect() {
-        assertEquals(
-                0, direct(lab().meet("one symmetric", null, Mapping.DEPENDENT)).lost());
+    private void awaitDirect() {
+        await("both ends are direct", this::isDirect);
     }
 
-    @Order(4)
+    /** Disturbs a direct pair. Its way either never stops, or comes back after a time over the relay. */
+    private Runnable disturb(Runnable disturbance) {
+        return () -> {
+            awaitDirect();
+            disturbance.run();
+            Await.holds(STAYS, () -> !isDirect());
+            awaitDirect();
+        };
+    }
+
+    @AfterEach
+    void leave() {
+        fabric.peers().forEach(fabric::remove);
+        nats.clear();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"both open,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
+    void aPairWithAnOpenEndIsDirectAndLosesNothing(String story, @Nullable Mapping one, @Nullable Mapping other) {
+        assertEquals(0, meet(story, site(one), site(other), this::awaitDirect).lost());
+    }
+
     @Test
     void twoPeersBehindNatsMeet() {
-        NatLab.Row row = direct(lab().meet("both behind NATs", Mapping.INDEPENDENT, Mapping.INDEPENDENT));
-        assertTrue(row.longest().compareTo(Duration.ofSeconds(1)) < 0, row.toString());
+        assertAtMost(
+                1,
+                meet("both behind NATs", site(INDEPENDENT), site(INDEPENDENT), this::awaitDirect)
+                        .longest());
     }
 
-    @Order(5)
     @Test
     void twoPeersBehindSymmetricNatsAreRelayedWithoutALoss() {
-        NatLab.Row row = lab().meet("both symmetric", Mapping.DEPENDENT, Mapping.DEPENDENT);
-        assertEquals(Way.RELAYED, row.way(), row.toString());
-        assertEquals(0, row.lost(), row.toString());
+        Runnable stay = () -> assertFalse(Await.holds(STAYS, this::isDirect));
+        assertEquals(
+                0,
+                meet("both symmetric", site(DEPENDENT), site(DEPENDENT), stay).lost());
     }
 
-    @Order(6)
     @Test
     void aNatThatRebootsCostsAShortOutage() {
-        NatLab.Row row = direct(lab().rebootedNat("a NAT reboots"));
-        assertTrue(row.longest().compareTo(OUTAGE) < 0, row.toString());
+        Runnable reboot = disturb(() -> nats.get(1).reboot(INDEPENDENT));
+        assertAtMost(
+                OUTAGE,
+                meet("a NAT reboots", site(INDEPENDENT), site(INDEPENDENT), reboot)
+                        .longest());
     }
 
-    @Order(7)
     @Test
     void anAddressThatChangesCostsNothingThatLasts() {
-        NatLab.Row row = direct(lab().newAddress("an address changes"));
-        assertTrue(row.longest().compareTo(OUTAGE) < 0, row.toString());
+        LabHost moving = site(null);
+        Runnable move = disturb(() -> network.move(moving, Address.parse("203.0.113.1")));
+        assertAtMost(
+                OUTAGE, meet("an address changes", site(null), moving, move).longest());
     }
 
-    @Order(8)
     @Test
     void aDirectWayThatAppearsIsTaken() {
-        NatLab.Row row = direct(lab().laterPath("NATs become direct"));
-        assertTrue(row.longest().compareTo(OUTAGE) < 0, row.toString());
+        Runnable change = () -> {
+            assertFalse(Await.holds(STAYS, this::isDirect));
+            nats.forEach(nat -> nat.reboot(INDEPENDENT));
+            awaitDirect();
+        };
+        assertAtMost(
+                OUTAGE,
+                meet("NATs become direct", site(DEPENDENT), site(DEPENDENT), change)
+                        .longest());
     }
 
-    @Order(9)
     @Test
     void symmetricNatsOfIpv4DoNotMatterWhereThereIsIpv6() {
-        direct(lab().meetOverV6("symmetric, with IPv6"));
+        LabHost one = site(DEPENDENT);
+        LabHost other = site(DEPENDENT);
+        network.addAddress(one, Address.parse("2001:db8:1::1"));
+        network.addAddress(other, Address.parse("2001:db8:2::1"));
+        meet("symmetric, with IPv6", one, other, this::awaitDirect);
     }
 
-    @Order(10)
     @Test
     void aNetworkBehindAPeerIsReachedWhileItIsApproved() {
-        assertEquals(
-                0, direct(lab().networkBehindAPeer("a network behind a peer")).lost());
+        FabricNode router = peer("router");
+        FabricNode other = peer("other");
+        Address printer = behind(router, "10.3.1.2");
+        route(router, "10.3.1.0/24");
+        Duration answered = other.machine().awaitAnswer(printer);
+        PingCount count = other.echo(printer).during(() -> fabric.rotate(router));
+        table.row("a network behind a peer, whose keys rotate", answered, isDirect(), count);
+        assertEquals(0, count.lost());
+        approve(router, "none");
+        await("the printer is silent", () -> !other.reaches(printer));
     }
 }

@@ -1,28 +1,186 @@
 package io.wgfabric.scale.nat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.wgfabric.simulation.lab.NeighbourLab;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.netns.LabHost;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Firewalls, network managers and other VPNs start beside an agent. Needs the programs that docs/NEIGHBOURS.md names
- * too.
+ * Firewalls, network managers and other VPNs start beside an agent; docs/NEIGHBOURS.md names their packages. Each gets
+ * a new peer, which also offers the network behind it, and another peer talks with both all the time. The pool lies in
+ * 100.64.0.0/10, as that of old clusters does, since more neighbours are in its way there.
  */
-final class NeighbourTest extends LabTest<NeighbourLab> {
-    /** {@code -Dneighbours=UFW,DOCKER} meets these alone. */
-    private static final String CHOSEN = System.getProperty("neighbours", String.join(",", NeighbourLab.names()));
+final class NeighbourTest extends LabTest {
+    private static final Duration INTERVAL = Duration.ofMillis(50);
+    private static final Duration HEALING = Duration.ofSeconds(20);
+    private static final String POOL = "100.64.0.0/16";
+
+    /** A port at which nobody listens. */
+    private static final int PORT = 5432;
+
+    private final LabHost server = network.add("vpn", "192.0.2.50");
+    private final LabHost web = network.add("web", "192.0.2.77");
+    private final FabricNode other;
 
     NeighbourTest() {
-        super(NeighbourLab::start);
+        super(
+                FabricCluster.of(2, 0).routed().open(),
+                "neighbour",
+                "silence",
+                "behind it",
+                "in the end",
+                "in clear",
+                "doctor");
+        FabricNode first = fabric.prepare(Role.MGMT);
+        first.begin(null, "--pool", POOL);
+        first.awaitUp();
+        fabric.addManager();
+        other = peer("a");
+        server.nft(
+                "table ip lab-vpn { chain out { type nat hook postrouting priority 100; oifname eth0 masquerade; }; }");
+        server.sh("sysctl -w net.ipv4.ip_forward=1");
+        List.of(network.wire(), server).forEach(host -> countInClear(host, other));
+        assertFalse(server.reaches(other.v4()));
+        assertTrue(
+                server.counted(IN_CLEAR) > 0 && network.wire().counted(IN_CLEAR) > 0, "packets in clear are counted");
+    }
+
+    /** {@code -Dneighbours=UFW,DOCKER} meets these alone. */
+    static Stream<Neighbour> neighbours() {
+        String chosen = System.getProperty("neighbours");
+        return chosen == null
+                ? Stream.of(Neighbour.values())
+                : Stream.of(chosen.split(",", -1)).map(Neighbour::valueOf);
+    }
+
+    @ParameterizedTest
+    @MethodSource("neighbours")
+    void nothingIsDownInSilence_andNothingOpen(Neighbour neighbour) {
+        neighbour.programs().forEach(program -> assertTrue(Shell.has(program), program + " is not installed"));
+        int number = fabric.peers().size();
+        LabHost host = host("b" + number);
+        neighbour.settings().forEach(settings -> List.of(host, server).forEach(each -> each.copySettings(settings)));
+        FabricNode node = fabric.addPeer(host);
+        Address printer = behind(node, "10.20." + number + ".5");
+        route(node, Prefix.of(printer, 24));
+        Address second = neighbour == Neighbour.IPV6_OFF ? node.v4() : node.v6();
+        assertTrue(pass(node.v4(), second, printer), "before anything happens");
+        countInClear(host, node);
+        long before = inClear(host);
+        Flow direct = other.echo(node.v4(), INTERVAL)
+                .and(other.echo(second, INTERVAL))
+                .and(node.echo(other.v4(), INTERVAL));
+        Flow beyond = other.echo(printer, INTERVAL);
+
+        String names = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
+                .formatted(host.disk(), host.address(), server.address(), web.address(), POOL);
+        (neighbour.isOnTheLine() ? network.wire() : server).sh(names + neighbour.server());
+        host.sh(names + neighbour.script());
+        Await.pass(Duration.ofSeconds(5));
+        boolean well = pass(node.v4(), second, printer) && hearManagers(List.of(node));
+
+        String doctor = doctor(host);
+        long clear = inClear(host) - before;
+        table.row(
+                neighbour.title(),
+                direct.stop().longest(),
+                beyond.stop().longest(),
+                well ? "well" : "down",
+                clear,
+                doctor);
+        assertEquals(0, clear);
+        assertTrue(well || (neighbour.closes() && doctor.contains("firewall")), doctor);
     }
 
     @Test
-    void nothingIsDownInSilence_andNothingOpen() {
-        List<String> dishonest = List.of(CHOSEN.split(",", -1)).stream()
-                .filter(name -> !lab().meet(name).isHonest())
-                .toList();
-        assertEquals(List.of(), dishonest);
+    void aClonedFolderIsToldToBothMachines() {
+        FabricNode node = peer("original");
+        FabricNode clone = fabric.prepare(Role.PEER, host("clone"));
+        long before = inClear(node.host());
+        clone.host().sh("cp -a $1 $2", node.host().data(), clone.host().data());
+        Flow flow = other.echo(node.v4(), INTERVAL);
+        clone.restart();
+        Duration told = await(
+                "both are told",
+                () -> Stream.of(node, clone)
+                        .allMatch(each -> doctor(each.host()).contains("two places")));
+        table.row(
+                "a cloned folder",
+                flow.stop(),
+                "-",
+                "told after " + Times.text(told),
+                inClear(node.host()) - before,
+                doctor(clone.host()));
+        assertEquals(before, inClear(node.host()));
+    }
+
+    @Test
+    void aSecondNamespaceWithTheSameSocketsIsRefusedBeforeItsTokenIsUsed() {
+        assumeFalse(network.kernelHasWireGuard(), "the kernel's WireGuard has no sockets");
+        FabricNode second = fabric.prepare(Role.PEER, host("second"));
+        second.host()
+                .wrap(Shell.words(
+                        "sh",
+                        "-c",
+                        "mount --bind $0 /run/wireguard && exec \"$@\"",
+                        other.host().sockets()));
+        JoinToken token = fabric.createToken(Role.PEER, 1);
+        second.begin(token);
+        assertEquals(1, second.machine().awaitEnd());
+        assertEquals(0, fabric.ask("token", "show", token.id()).path("used").asInt());
+        assertTrue(other.reaches(fabric.manager().v4()));
+        table.row("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.lastWords(1));
+    }
+
+    @AfterEach
+    void switchOff() {
+        server.powerOff();
+        fabric.peers().stream()
+                .filter(node -> node != other)
+                .forEach(node -> node.host().powerOff());
+    }
+
+    /** Waits for answers to echo requests and to TCP, since many firewalls let only the first pass. */
+    private boolean pass(Address... targets) {
+        return Await.holds(
+                HEALING,
+                () -> other.reaches(targets)
+                        && Stream.of(targets).allMatch(target -> other.host().isRefused(target, PORT)));
+    }
+
+    /** A neighbour that loads all rules anew takes the counter on its machine away; the one on the wire stays. */
+    private long inClear(LabHost host) {
+        return network.wire().counted(IN_CLEAR) + host.counted(IN_CLEAR);
+    }
+
+    /** Returns what {@code fabric doctor} says is wrong on a machine. */
+    private static String doctor(LabHost host) {
+        return RestClient.tree(host.runProgram(List.of("doctor", "-o", "json")).out())
+                .valueStream()
+                .filter(finding -> !finding.path("result").asString().equals("ok"))
+                .map(finding -> finding.path("found").asString() + ": "
+                        + finding.path("mend").asString())
+                .collect(Collectors.joining("; "));
     }
 }

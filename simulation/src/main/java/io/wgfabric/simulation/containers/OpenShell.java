@@ -4,7 +4,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.StreamType;
-import io.wgfabric.simulation.netns.Shell;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;

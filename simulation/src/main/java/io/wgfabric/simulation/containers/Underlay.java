@@ -5,7 +5,7 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network.Ipam;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.LabException;
 import java.util.List;
 import java.util.Map;
 
@@ -15,8 +15,6 @@ import java.util.Map;
  */
 final class Underlay implements AutoCloseable {
     private static final int ATTEMPTS = 5;
-    private static final long MANAGERS_FROM = 10;
-    private static final long PEERS_FROM = 256;
 
     private final String id;
     private final Prefix subnet;
@@ -81,9 +79,8 @@ final class Underlay implements AutoCloseable {
         return id;
     }
 
-    /** @param number the number of the node, from 1 */
-    Address address(boolean manager, int number) {
-        return subnet.at((manager ? MANAGERS_FROM : PEERS_FROM) + number);
+    Prefix subnet() {
+        return subnet;
     }
 
     void disconnect(String container) {

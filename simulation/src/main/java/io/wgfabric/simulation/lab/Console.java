@@ -1,5 +1,6 @@
 package io.wgfabric.simulation.lab;
 
+import io.wgfabric.simulation.machine.Times;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;

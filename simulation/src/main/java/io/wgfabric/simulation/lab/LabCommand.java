@@ -1,7 +1,5 @@
 package io.wgfabric.simulation.lab;
 
-import io.wgfabric.simulation.containers.FabricCluster;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,7 +16,6 @@ import picocli.CommandLine.Spec;
         footerHeading = "%nExamples:%n",
         footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
 public final class LabCommand implements Callable<Integer> {
-    private static final String MAIN_CLASS = "io.wgfabric.javalin.cli.FabricCommand";
 
     /** The ways to make the machines of the lab. */
     enum Engine {
@@ -71,20 +68,13 @@ public final class LabCommand implements Callable<Integer> {
         LabPlan plan;
         try {
             plan = new LabPlan(managers, peers, keep);
-            if (engine == Engine.docker) {
-                FabricCluster.Plan unused = FabricCluster.of(managers, peers + 1);
-            }
+
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         boolean terminal = Boolean.getBoolean("fabric.terminal");
         boolean colour = terminal && System.getenv("NO_COLOR") == null && !"dumb".equals(System.getenv("TERM"));
         Console console = new Console(System.out, terminal, colour);
-        if (engine == Engine.docker) {
-            String launcher = System.getProperty(FabricProgram.LAUNCHER_PROPERTY);
-            return ContainerLab.run(
-                    plan, console, launcher == null ? null : Path.of(launcher).getParent());
-        }
-        return Lab.run(plan, console, FabricProgram.ofThisProcess(MAIN_CLASS));
+        return new Lab(plan, engine == Engine.docker, console).run();
     }
 }

@@ -11,9 +11,6 @@ public record LabPlan(int managers, int peers, boolean keep) {
     public static final int MAX_MANAGERS = 7;
     public static final int MAX_PEERS = 200;
 
-    /** The fewest managers of which one may be away; with fewer, nothing is decided then. */
-    private static final int MANAGERS_THAT_SURVIVE_ONE = 3;
-
     /** @throws IllegalArgumentException with one line for people */
     public LabPlan {
         if (managers < 1 || managers > MAX_MANAGERS) {
@@ -22,9 +19,5 @@ public record LabPlan(int managers, int peers, boolean keep) {
         if (peers < 2 || peers > MAX_PEERS) {
             throw new IllegalArgumentException("--peers lies between 2 and " + MAX_PEERS + ", not " + peers);
         }
-    }
-
-    boolean survivesOne() {
-        return managers >= MANAGERS_THAT_SURVIVE_ONE;
     }
 }

@@ -1,10 +1,13 @@
 package io.wgfabric.simulation.lab;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The checks and their results. Thread-safe. */
 final class Report {
@@ -29,9 +32,28 @@ final class Report {
 
     private final List<Check> checks = new ArrayList<>();
 
-    /** Adds a check. One that fails does not end the lab: what comes after it may tell why. */
-    synchronized void check(String name, boolean passed, String figure) {
+    /** Adds a check, and returns its figure. One that fails does not end the lab: what comes after it may tell why. */
+    synchronized String check(String name, boolean passed, String figure) {
         checks.add(new Check(name, passed, figure));
+        return figure;
+    }
+
+    /**
+     * Runs a step, and shows its time with the line that it returns.
+     *
+     * @throws LabException the exception of the step: the lab cannot go on
+     */
+    void step(Console console, String title, Supplier<String> work) {
+        long before = failures();
+        long start = System.nanoTime();
+        console.begin(title);
+        try {
+            String detail = work.get();
+            console.end(failures() == before ? Console.Mark.OK : Console.Mark.FAILED, Times.since(start), detail);
+        } catch (LabException e) {
+            console.end(Console.Mark.FAILED, Times.since(start), check(title, false, e.line()));
+            throw e;
+        }
     }
 
     synchronized List<Check> checks() {

@@ -1,11 +1,14 @@
 package io.wgfabric.simulation.lab;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -27,10 +30,10 @@ final class Secrecy {
         this.report = report;
     }
 
-    String check(List<LabNode> nodes) {
+    String check(List<FabricNode> nodes) {
         try {
             KeyHunt hunt = new KeyHunt();
-            for (LabNode node : nodes) {
+            for (FabricNode node : nodes) {
                 for (byte[] key : keys(node)) {
                     hunt.want(node.name(), key);
                     hunt.want(
@@ -43,17 +46,24 @@ final class Secrecy {
         }
     }
 
-    private String search(KeyHunt hunt, List<LabNode> nodes) throws IOException {
+    private String search(KeyHunt hunt, List<FabricNode> nodes) throws IOException {
         List<String> faults = new ArrayList<>();
         int processes = 0;
         int own = 0;
-        for (LabNode node : nodes) {
-            Set<String> found = new TreeSet<>(hunt.inFiles(node.data()));
+        for (FabricNode node : nodes) {
+            Set<String> found = new TreeSet<>(hunt.inFiles(node.host().data()));
             own += found.contains(node.name()) ? 1 : 0;
-            found.addAll(hunt.inFiles(node.log()));
+            found.addAll(hunt.inFiles(node.host().log()));
             for (ProcessHandle process : node.host().processes()) {
-                found.addAll(hunt.inMemory(process.pid()));
-                processes++;
+                try {
+                    found.addAll(hunt.inMemory(process.pid()));
+                    processes++;
+                } catch (IOException e) {
+                    // A program that an agent runs for a moment may have ended.
+                    if (!Await.holds(Duration.ofSeconds(1), () -> !process.isAlive())) {
+                        throw e;
+                    }
+                }
             }
             found.remove(node.name());
             if (!found.isEmpty()) {
@@ -70,9 +80,9 @@ final class Secrecy {
         return "searched " + figure;
     }
 
-    private static List<byte[]> keys(LabNode node) throws IOException {
+    private static List<byte[]> keys(FabricNode node) throws IOException {
         Path file;
-        try (Stream<Path> files = Files.walk(node.data())) {
+        try (Stream<Path> files = Files.walk(node.host().data())) {
             file = files.filter(path -> path.endsWith(KEY_FILE))
                     .findFirst()
                     .orElseThrow(() -> new LabException(node + " has no " + KEY_FILE));

@@ -1,5 +1,6 @@
 package io.wgfabric.simulation.netns;
 
+import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;

@@ -1,20 +1,14 @@
 package io.wgfabric.simulation.netns;
 
-import java.io.IOException;
-import java.nio.file.Files;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Trees;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** The network namespaces of this machine. */
 final class Namespaces {
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
     private static final Path FILES = Path.of("/etc/netns");
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private Namespaces() {}
 
@@ -43,51 +37,32 @@ final class Namespaces {
      */
     static void add(String namespace) {
         Shell.require("ip", "netns", "add", namespace);
-        try {
-            Files.createDirectories(FILES.resolve(namespace));
-            Files.writeString(names(namespace), "127.0.0.1 localhost\n::1 localhost\n");
-        } catch (IOException e) {
-            throw new LabException("cannot write to " + FILES + ": " + e.getMessage(), e);
-        }
-    }
-
-    static Path names(String namespace) {
-        return FILES.resolve(namespace).resolve("hosts");
+        Trees.write(FILES.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
     }
 
     static void copySettings(String namespace, String name) {
         Shell.require("cp", "-a", "/etc/" + name, FILES.resolve(namespace).toString());
     }
 
-    /**
-     * Ends all processes of the namespaces and removes these. Repeatable.
-     *
-     * @return how many processes were ended
-     */
-    static int remove(List<String> namespaces) {
-        Set<ProcessHandle> ended = new HashSet<>();
-        long deadline = System.nanoTime() + END_LIMIT.toNanos();
-        for (List<ProcessHandle> left = processes(namespaces); !left.isEmpty(); left = processes(namespaces)) {
-            if (System.nanoTime() > deadline) {
-                throw new LabException("processes of " + namespaces + " do not end: " + left);
-            }
-            // All at once, since each takes its time to end.
+    /** Ends all processes of the namespaces, again and again, since one may just have started another. */
+    static void kill(List<String> namespaces) {
+        Await.until("the processes of " + namespaces + " end", () -> {
+            List<ProcessHandle> left = namespaces.stream()
+                    .flatMap(each -> processes(each).stream())
+                    .toList();
             left.forEach(ProcessHandle::destroyForcibly);
-            ended.addAll(left);
-            LockSupport.parkNanos(POLL_NANOS);
-        }
-        namespaces.forEach(namespace -> {
-            Shell.run("ip", "netns", "del", namespace);
-            Trees.delete(FILES.resolve(namespace));
+            return left.isEmpty();
         });
-        // The folder goes if nobody else has files there.
-        var unused = FILES.toFile().delete();
-        return ended.size();
     }
 
-    private static List<ProcessHandle> processes(List<String> namespaces) {
-        return namespaces.stream()
-                .flatMap(namespace -> processes(namespace).stream())
-                .toList();
+    /** Ends all processes of the namespaces and removes these. Repeatable. */
+    static void remove(List<String> namespaces) {
+        kill(namespaces);
+        for (String namespace : namespaces) {
+            Shell.run("ip", "netns", "del", namespace);
+            Trees.delete(FILES.resolve(namespace));
+        }
+        // The folder goes if nobody else has files there.
+        var unused = FILES.toFile().delete();
     }
 }

@@ -1,9 +1,5 @@
 package io.wgfabric.simulation.netns;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-
 /**
  * Network address translation on a router of a lab, by nft: what comes from outside gets in only where something went
  * out before (RFC 4787 section 5, address and port-dependent filtering), as most home routers do.
@@ -60,42 +56,15 @@ public final class Nat {
     /** Changes the ports that new connections get. */
     private void map(Mapping mapping) {
         String rule = mapping == Mapping.DEPENDENT ? "masquerade fully-random" : "masquerade to :" + (port + reboots);
-        Path file = router.newFile("nat");
-        try {
-            Files.writeString(file, RULES.formatted(port, rule));
-        } catch (IOException e) {
-            throw new LabException("cannot write " + file + ": " + e.getMessage(), e);
-        }
-        router.require("nft", "-f", file.toString());
+        router.nft(RULES.formatted(port, rule));
     }
 
     /** Makes the NAT forget its connections, and give other ports from then on. */
     public void reboot(Mapping mapping) {
         reboots += 1_000;
         map(mapping);
-        // Masquerading forgets the connections of an interface that goes down, which also takes its routes.
-        String routes = router.require("ip", "route", "show", "dev", "eth0").out();
-        String routesV6 = router.require("ip", "-6", "route", "show", "default").out();
-        router.require("ip", "link", "set", "eth0", "down");
-        router.require("ip", "link", "set", "eth0", "up");
-        restore("-4", routes);
-        restore("-6", routesV6);
-    }
-
-    private void restore(String family, String routes) {
-        routes.lines()
-                .map(String::strip)
-                .filter(line -> line.startsWith("default via"))
-                .forEach(line -> router.require(
-                        "ip",
-                        family,
-                        "route",
-                        "replace",
-                        "default",
-                        "via",
-                        line.split(" ", 4)[2],
-                        "dev",
-                        "eth0",
-                        "onlink"));
+        // Masquerading forgets the connections of an interface that goes down.
+        router.cut();
+        router.heal();
     }
 }

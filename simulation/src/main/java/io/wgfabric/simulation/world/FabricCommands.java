@@ -120,7 +120,7 @@ final class FabricCommands {
     private static Command quarantined(List<Node> all, Node fallback) {
         for (Node node : all) {
             if (!node.isActive()) {
-                Instant until = node.stateUntil();
+                Instant until = node.standing().until();
                 return until == null ? new Command.ReleaseNode(node.id()) : new Command.EndQuarantine(node.id(), until);
             }
         }

@@ -9,7 +9,7 @@ import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.Restored;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.stack.Applier;
-import io.wgfabric.jgroups.stack.Carrier;
+import io.wgfabric.jgroups.stack.EffectRunner;
 import io.wgfabric.jgroups.stack.Frame;
 import io.wgfabric.jgroups.stack.Mailbox;
 import io.wgfabric.jgroups.stack.Network;
@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * One run of a member's process, from a start to its end: the classes of a real member put together as {@code Member}
  * does, but with one thread that the world lends. {@link #step} must agree with {@code RaftLoop}.
  */
-final class SimulatedProcess implements Carrier.Surroundings, Network {
+final class SimulatedProcess implements EffectRunner.Surroundings, Network {
     private static final int MAILBOX = 256;
 
     private final SimulatedMember member;
     private final World world;
     private final WriteAheadLog wal;
     private final RaftCore core;
-    private final Carrier carrier;
+    private final EffectRunner runner;
     private final Mailbox mailbox = new Mailbox(MAILBOX);
     private final Requests requests;
     private final Applier applier;
@@ -89,7 +89,7 @@ final class SimulatedProcess implements Carrier.Surroundings, Network {
                 core::isSendingSnapshot,
                 member::nanos,
                 SimulatedProcess::fail);
-        carrier = new Carrier(wal, world.profile().chunkBytes(), this);
+        runner = new EffectRunner(wal, world.profile().chunkBytes(), this);
         applier.restore();
         replay();
     }
@@ -204,7 +204,7 @@ final class SimulatedProcess implements Carrier.Surroundings, Network {
     private long carryOut(Effects effects) throws IOException {
         member.begin(effects);
         sent = 0;
-        long written = carrier.carryOut(effects, core.commit());
+        long written = runner.carryOut(effects, core.commit());
         leads();
         promise(effects);
         if (core.lastIndex() != member.holding().last()) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.netns.LabException;
+import io.wgfabric.simulation.machine.LabException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -58,12 +58,12 @@ final class ConsoleTest {
     @Test
     void aStepWithAFailedCheckIsMarkedAndTheStoryGoesOn() {
         Report report = new Report();
-        Steps steps = new Steps(console(false, false), report);
-        steps.step("1 rotation", () -> {
+        Console console = console(false, false);
+        report.step(console, "1 rotation", () -> {
             report.check("nothing lost", false, "3 lost");
             return "3 lost";
         });
-        steps.step("2 next", () -> "fine");
+        report.step(console, "2 next", () -> "fine");
         assertTrue(shown().contains("FAILED 1 rotation"), shown());
         assertTrue(shown().contains("ok     2 next"), shown());
     }
@@ -71,10 +71,10 @@ final class ConsoleTest {
     @Test
     void aStepThatCannotBeDoneEndsTheStory() {
         Report report = new Report();
-        Steps steps = new Steps(console(false, false), report);
+        Console console = console(false, false);
         assertThrows(
                 LabException.class,
-                () -> steps.step("1 bootstrap", () -> {
+                () -> report.step(console, "1 bootstrap", () -> {
                     throw new LabException("m1 did not serve");
                 }));
         assertEquals(1, report.failures());

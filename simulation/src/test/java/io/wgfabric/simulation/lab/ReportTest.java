@@ -3,6 +3,8 @@ package io.wgfabric.simulation.lab;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.wgfabric.simulation.machine.Packages;
+import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -49,21 +51,19 @@ final class ReportTest {
     @Test
     void handshakesThatNeverWereHaveNoAge() {
         String shown = "wgf0\tAAAA=\t1000\nwgf0\tBBBB=\t0\nwgf1\tCCCC=\t1030\n";
-        assertEquals(List.of(60L, 30L), Reachability.handshakeAges(shown, Instant.ofEpochSecond(1060)));
-        assertEquals(List.of(), Reachability.handshakeAges("", Instant.ofEpochSecond(1060)));
+        assertEquals(List.of(60L, 30L), Story.handshakeAges(shown, Instant.ofEpochSecond(1060)));
+        assertEquals(List.of(), Story.handshakeAges("", Instant.ofEpochSecond(1060)));
     }
 
     @Test
     void debianIsKnownByItsNameAndByWhatIsMadeFromIt() {
-        assertEquals(true, Requirements.isDebian("NAME=x\nID=debian\n"));
-        assertEquals(true, Requirements.isDebian("ID=\"linuxmint\"\nID_LIKE=\"ubuntu debian\"\n"));
-        assertEquals(false, Requirements.isDebian("ID=fedora\nPRETTY_NAME=\"not debian\"\n"));
+        assertEquals(true, Packages.isDebian("NAME=x\nID=debian\n"));
+        assertEquals(true, Packages.isDebian("ID=\"linuxmint\"\nID_LIKE=\"ubuntu debian\"\n"));
+        assertEquals(false, Packages.isDebian("ID=fedora\nPRETTY_NAME=\"not debian\"\n"));
     }
 
     @Test
     void aPlanHasLimits() {
-        assertEquals(true, new LabPlan(3, 5, false).survivesOne());
-        assertEquals(false, new LabPlan(2, 5, false).survivesOne());
         assertThrows(IllegalArgumentException.class, () -> new LabPlan(0, 5, false));
         assertThrows(IllegalArgumentException.class, () -> new LabPlan(8, 5, false));
         assertThrows(IllegalArgumentException.class, () -> new LabPlan(3, 1, false));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.LabInterface;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

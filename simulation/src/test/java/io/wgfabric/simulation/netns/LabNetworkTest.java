@@ -6,14 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,26 +40,27 @@ final class LabNetworkTest {
     void hostsReachEachOtherAndNothingStays(LabNetwork.Layout layout) {
         String before = Shell.require("ip", "addr").out();
         Path folder;
-        LabId id;
+        String id;
         Process forever;
+        LabHost closed;
         try (LabNetwork network = LabNetwork.open(layout)) {
             id = network.id();
             folder = network.folder();
-            LabHost one = network.add("one", ONE);
-            LabHost two = network.add("two", TWO);
+            LabHost one = network.add("one", ONE.toString());
+            LabHost two = network.add("two", TWO.toString());
 
             assertEquals(Set.of(NOBODY), one.unreachable(List.of(TWO, NOBODY)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
             assertEquals(before, Shell.require("ip", "addr").out(), "the machine itself has nothing new");
 
-            forever = one.start(Map.of(), network.newLog("sleep"), List.of("sleep", "1000"));
-            network.remove();
-            assertThrows(LabException.class, () -> one.run("true"), "nothing starts after the removal");
+            forever = one.converse(List.of("sleep", "1000"));
+            closed = one;
         }
+        assertThrows(LabException.class, () -> closed.run("true"), "nothing starts after the removal");
         assertFalse(forever.isAlive());
         assertFalse(Files.exists(folder));
-        assertTrue(Namespaces.all().stream().noneMatch(name -> name.startsWith(id.toString())));
+        assertTrue(Namespaces.all().stream().noneMatch(name -> name.startsWith(id)));
     }
 
     private static List<Address> addressesOf(LabHost host, String name) {
@@ -70,8 +73,8 @@ final class LabNetworkTest {
     @Test
     void everyHostHasItsOwnSockets() {
         try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
-            LabHost one = network.add("one", ONE);
-            LabHost two = network.add("two", TWO);
+            LabHost one = network.add("one", ONE.toString());
+            LabHost two = network.add("two", TWO.toString());
 
             one.require("touch", "/run/wireguard/wgf0.sock");
 
@@ -84,33 +87,24 @@ final class LabNetworkTest {
     @Test
     void aFlowCountsWhatIsLostWhileTheLineIsCut() {
         try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
-            LabHost one = network.add("one", ONE);
-            LabHost two = network.add("two", TWO);
-            Process first = one.untilAnswer(TWO);
-            assertEquals(0, first.onExit().thenApply(Process::exitValue).join());
-            try (PingFlow flow = one.ping(TWO, Duration.ofMillis(10))) {
-                awaitAnswers(flow, 10);
+            LabHost one = network.add("one", ONE.toString());
+            LabHost two = network.add("two", TWO.toString());
+            one.awaitAnswer(TWO);
+            try (Flow flow = new Flow(one, TWO, Duration.ofMillis(10))) {
+                flow.awaitAnswers(10);
                 answerEchoes(two, false);
-                Process held = one.start(Map.of(), network.newLog("wait"), List.of("sleep", "0.2"));
-                held.onExit().join();
+                Await.pass(Duration.ofMillis(200));
                 answerEchoes(two, true);
-                awaitAnswers(flow, flow.answers() + 10);
+                flow.awaitAnswers(10);
                 PingCount count = flow.stop();
                 assertTrue(count.lost() >= 10 && count.lost() <= 60, count::toString);
-                assertEquals(count.lost(), count.longestRun(), count::toString);
+                assertEquals(Duration.ofMillis(10L * count.lost()), count.longest(), count::toString);
             }
         }
     }
 
     private static void answerEchoes(LabHost host, boolean answers) {
         host.require("sh", "-c", "echo " + (answers ? 0 : 1) + " >/proc/sys/net/ipv4/icmp_echo_ignore_all");
-    }
-
-    private static void awaitAnswers(PingFlow flow, long wanted) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .pollInterval(Duration.ofMillis(20))
-                .until(() -> flow.answers() >= wanted);
     }
 
     @Test
@@ -131,7 +125,7 @@ final class LabNetworkTest {
     }
 
     @Test
-    void logsStayIfTheyAreKept() throws Exception {
+    void logsAloneStay() throws Exception {
         Path logs;
         Path folder;
         try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
@@ -139,12 +133,8 @@ final class LabNetworkTest {
             logs = network.logs();
             Files.writeString(logs.resolve("m1.log"), "why\n");
             Files.writeString(folder.resolve("secret"), "key\n");
-            network.keepLogs(true);
         }
-        try (Stream<Path> left = Files.list(folder)) {
-            assertEquals(List.of(logs), left.toList());
-        }
+        assertFalse(Files.exists(folder));
         assertEquals("why\n", Files.readString(logs.resolve("m1.log")));
-        Trees.delete(folder);
     }
 }

@@ -30,7 +30,12 @@ class BrokenRulesTest {
 
     static Stream<BrokenRule> rules() {
         return Stream.of(
-                consensus("the vote is not written", STACK + "Carrier.java", "            wal.vote(state);\n", "", 200),
+                consensus(
+                        "the vote is not written",
+                        STACK + "EffectRunner.java",
+                        "            wal.vote(state);\n",
+                        "",
+                        200),
                 consensus(
                         "two votes in a term",
                         RAFT + "Elections.java",

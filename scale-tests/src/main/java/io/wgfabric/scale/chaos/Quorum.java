@@ -1,0 +1,82 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.netns.Links;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Knows which machines of a cluster have a manager now, and changes that as an operator does. Thread-safe. */
+final class Quorum {
+    final FabricCluster fabric;
+    final Links links = new Links();
+    private final List<FabricNode> members = new CopyOnWriteArrayList<>();
+
+    Quorum(FabricCluster fabric) {
+        this.fabric = fabric;
+    }
+
+    /** Starts this many managers, each on the next machine. */
+    void found(int managers) {
+        FabricNode first = free().get(0);
+        first.begin(null, "--pool", "10.64.0.0/12", "--pool6", "none");
+        first.awaitUp();
+        members.add(first);
+        free().subList(0, managers - 1).forEach(this::join);
+    }
+
+    /** Lets a manager join on a machine where none runs; returns once it has a vote. */
+    void join(FabricNode host) {
+        host.begin(JoinToken.of(fabric.rest().decide("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
+        host.awaitUp();
+        members.add(host);
+    }
+
+    /** Removes a manager from the cluster, whether it runs or not. */
+    void remove(FabricNode host) {
+        String id = fabric.rest()
+                .decide("GET", "/v1/nodes/" + host.name(), null)
+                .path("id")
+                .asString();
+        fabric.rest().decide("DELETE", "/v1/nodes/" + id, null);
+        members.remove(host);
+    }
+
+    /** Waits until a manager answers: it listens only once a majority has confirmed its state. */
+    void awaitServing(FabricNode host) {
+        host.awaitUp();
+        Await.until(
+                host + " answers",
+                () -> fabric.rest().ask(host, "GET", "/healthz", "-", null).status() == 200);
+    }
+
+    /** Returns the leader, as the first manager names it that answers. */
+    Optional<FabricNode> leader() {
+        String name = fabric.rest().look("/v1/status").at("/leader/name").asString("");
+        return members.stream().filter(each -> each.name().equals(name)).findFirst();
+    }
+
+    /** Waits for a leader, and returns that or a follower. */
+    FabricNode victim(boolean leads) {
+        FabricNode leader = Await.value("a leader", this::leader);
+        return members.stream()
+                .filter(each -> (each == leader) == leads)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    List<FabricNode> members() {
+        return List.copyOf(members);
+    }
+
+    /** Returns the machines without a manager. */
+    List<FabricNode> free() {
+        return fabric.managers().stream()
+                .filter(host -> !members.contains(host))
+                .toList();
+    }
+}

@@ -1,0 +1,286 @@
+package io.wgfabric.scale.nat;
+
+import io.wgfabric.simulation.machine.Trees;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Programs and settings that a node's machine may have beside the agent, as their package and an administrator set them
+ * up. The scripts run as root on that machine, with {@code $LAB} for a folder that both machines see, {@code $SELF} and
+ * {@code $VPN} for the addresses of this machine and of one that serves a VPN, {@code $WEB} for a host of "the
+ * internet", and {@code $POOL} for the fabric's IPv4 pool.
+ */
+public enum Neighbour {
+    NFTABLES(
+            "nftables' service is reloaded", List.of("nft"), List.of("nftables.conf"), "", "nft -f /etc/nftables.conf"),
+
+    NFTABLES_CLOSED("a firewall that forwards nothing", List.of("nft"), List.of("nftables.conf"), "", """
+            cat >/etc/nftables.conf <<END
+            flush ruleset
+            table inet filter {
+              chain forward { type filter hook forward priority filter; policy drop; }
+            }
+            END
+            nft -f /etc/nftables.conf
+            """),
+
+    FIREWALLD("firewalld starts", List.of("firewalld", "dbus-daemon"), List.of("firewalld"), "", """
+            mkdir -p /run/dbus /run/firewalld
+            dbus-daemon --system --fork
+            firewalld --nofork --nopid &
+            until firewall-cmd --state; do sleep 0.2; done
+            """),
+
+    UFW("ufw is enabled", List.of("ufw", "iptables"), List.of("ufw", "default"), "", "ufw --force enable"),
+
+    DOCKER("Docker starts", List.of("dockerd", "iptables"), List.of("docker"), "", """
+            mount -t cgroup2 cgroup2 /sys/fs/cgroup
+            dockerd --data-root $LAB/docker --exec-root /run/docker >$LAB/dockerd.log 2>&1 &
+            until iptables -S DOCKER-USER && docker version; do sleep 0.2; done
+            """),
+
+    NETWORKD("systemd-networkd starts", List.of("/lib/systemd/systemd-networkd"), List.of("systemd"), "", """
+            mount -o remount,ro /sys
+            mkdir -p /run/systemd/netif /etc/systemd/network
+            chown systemd-network: /run/systemd/netif
+            printf '[Match]\\nName=eth0\\n[Network]\\nAddress=%s/32\\n[Route]\\nGateway=169.254.1.1\\nGatewayOnLink=yes\\n' $SELF \\
+                >/etc/systemd/network/eth0.network
+            /lib/systemd/systemd-networkd >$LAB/networkd.log 2>&1 &
+            until grep -q configured /run/systemd/netif/links/*; do sleep 0.2; done
+            """),
+
+    NETWORK_MANAGER(
+            "NetworkManager starts", List.of("NetworkManager", "dbus-daemon"), List.of("NetworkManager"), "", """
+            mkdir -p /run/dbus $LAB/state
+            mount --bind $LAB/state /var/lib/NetworkManager
+            dbus-daemon --system --fork
+            NetworkManager --no-daemon >$LAB/manager.log 2>&1 &
+            until nmcli general status; do sleep 0.2; done
+            """),
+
+    DHCLIENT("dhclient brings another address", List.of("dhclient", "dnsmasq"), List.of("resolv.conf"), """
+            line=$(ip route get $SELF | sed 's/.* dev \\([^ ]*\\) .*/\\1/;q')
+            ip addr add 198.18.0.1/24 dev $line
+            dnsmasq --port=0 --interface=$line --bind-interfaces --dhcp-range=198.18.0.50,198.18.0.60,1h \\
+                --dhcp-leasefile=$LAB/leases --pid-file=$LAB/dnsmasq.pid --user=root
+            """, """
+            dhclient -1 -lf $LAB/client -pf /run/dhclient.pid eth0
+            ip addr del $SELF/32 dev eth0
+            ip route replace default via 198.18.0.1 dev eth0
+            """),
+
+    HAPROXY("HAProxy in front of the managers", List.of("haproxy", "nft"), List.of(), """
+            cat >$LAB/haproxy.cfg <<END
+            defaults
+              mode tcp
+              timeout connect 2s
+              timeout client 50s
+              timeout server 50s
+            listen managers
+              bind :7443
+              server m1 10.77.0.11:7443 check
+              server m2 10.77.0.12:7443 check
+            END
+            haproxy -D -f $LAB/haproxy.cfg
+            """, """
+            nft -f - <<END
+            table ip lab-front {
+              chain to { type nat hook output priority -100; ip daddr 10.77.0.0/16 tcp dport 7443 dnat to $VPN:7443; }
+              chain old { type filter hook output priority 0; ip daddr 10.77.0.0/16 tcp dport 7443 drop; }
+            }
+            END
+            """),
+
+    WG_QUICK(
+            "wg-quick, a full tunnel",
+            List.of("wg-quick"),
+            List.of(),
+            """
+            umask 077
+            wg genkey >$LAB/server; wg genkey >$LAB/client
+            printf '[Interface]\\nPrivateKey=%s\\nListenPort=51999\\nAddress=172.30.1.1/24\\n[Peer]\\nPublicKey=%s\\nAllowedIPs=172.30.1.2/32\\n' \\
+                $(cat $LAB/server) $(wg pubkey <$LAB/client) >$LAB/vpns.conf
+            printf '[Interface]\\nPrivateKey=%s\\nAddress=172.30.1.2/24\\n[Peer]\\nPublicKey=%s\\nAllowedIPs=0.0.0.0/0\\nEndpoint=%s:51999\\n' \\
+                $(cat $LAB/client) $(wg pubkey <$LAB/server) $VPN >$LAB/vpnc.conf
+            wg-quick up $LAB/vpns.conf
+            """,
+            "wg-quick up $LAB/vpnc.conf; ping -c 1 -W 5 $WEB"),
+
+    OPENVPN("OpenVPN, a full tunnel", List.of("openvpn"), List.of(), """
+            openvpn --genkey secret $LAB/key
+            openvpn --dev tun --ifconfig 172.30.2.1 172.30.2.2 --secret $LAB/key --cipher AES-256-CBC --log $LAB/server.log --daemon
+            """, """
+            ip route add 169.254.1.1 dev eth0
+            openvpn --dev tun --remote $VPN --ifconfig 172.30.2.2 172.30.2.1 --secret $LAB/key --cipher AES-256-CBC \\
+                --redirect-gateway def1 --log $LAB/openvpn.log --daemon
+            until ping -c 1 -W 1 172.30.2.1; do :; done
+            """),
+
+    OPENVPN_POOL("OpenVPN with a route for the fabric's pool", List.of("openvpn"), List.of(), """
+            openvpn --genkey secret $LAB/key
+            openvpn --dev tun --ifconfig 172.30.2.1 172.30.2.2 --secret $LAB/key --cipher AES-256-CBC --log $LAB/server.log --daemon
+            """, """
+            openvpn --dev tun --remote $VPN --ifconfig 172.30.2.2 172.30.2.1 --secret $LAB/key --cipher AES-256-CBC \\
+                --route ${POOL%/*} 255.255.0.0 --log $LAB/openvpn.log --daemon
+            until ping -c 1 -W 1 172.30.2.1; do :; done
+            """),
+
+    LAYER_2("OpenVPN as a layer-2 VPN", List.of("openvpn"), List.of(), """
+            openvpn --genkey secret $LAB/key
+            openvpn --dev tap --ifconfig 172.30.3.1 255.255.255.0 --secret $LAB/key --cipher AES-256-CBC --log $LAB/server.log --daemon
+            """, """
+            openvpn --dev tap --remote $VPN --ifconfig 172.30.3.2 255.255.255.0 --secret $LAB/key --cipher AES-256-CBC \\
+                --log $LAB/openvpn.log --daemon
+            until ping -c 1 -W 1 172.30.3.1; do :; done
+            """),
+
+    /** Uses strongSwan's own ESP, since not every kernel of a laboratory has one; rules and routes are the same. */
+    STRONGSWAN(
+            "strongSwan, a full tunnel",
+            List.of("ipsec", "/usr/lib/ipsec/plugins/libstrongswan-kernel-libipsec.so"),
+            List.of("ipsec.conf", "ipsec.secrets", "strongswan.conf"),
+            """
+            cat >$LAB/strongswan.conf <<END
+            charon {
+              load_modular = yes
+              plugins {
+                include /etc/strongswan.d/charon/*.conf
+                kernel-libipsec { load = yes
+                  allow_peer_ts = yes }
+                kernel-netlink { fwmark = !0x42 }
+                socket-default { fwmark = 0x42 }
+              }
+            }
+            END
+            cp $LAB/strongswan.conf /etc/strongswan.conf
+            printf 'conn vpn\\n keyexchange=ikev2\\n authby=secret\\n left=%s\\n leftsubnet=0.0.0.0/0\\n right=%%any\\n rightsourceip=172.30.4.0/24\\n auto=add\\n' \\
+                $VPN >/etc/ipsec.conf
+            echo ': PSK "of a laboratory"' >/etc/ipsec.secrets
+            ipsec start
+            """,
+            """
+            cp $LAB/strongswan.conf /etc/strongswan.conf
+            printf 'conn vpn\\n keyexchange=ikev2\\n authby=secret\\n left=%s\\n leftsourceip=%%config\\n right=%s\\n rightsubnet=0.0.0.0/0\\n auto=start\\n' \\
+                $SELF $VPN >/etc/ipsec.conf
+            echo ': PSK "of a laboratory"' >/etc/ipsec.secrets
+            ipsec start
+            until ipsec status | grep -q INSTALLED; do sleep 0.2; done
+            """),
+
+    NEBULA("Nebula", List.of("nebula", "nebula-cert"), List.of(), """
+            cd $LAB
+            nebula-cert ca -name lab
+            nebula-cert sign -name server -ip 192.168.99.1/24
+            nebula-cert sign -name client -ip 192.168.99.2/24
+            for end in server client; do
+            cat >$end.yml <<END
+            pki: { ca: $LAB/ca.crt, cert: $LAB/$end.crt, key: $LAB/$end.key }
+            static_host_map: { "192.168.99.1": ["$VPN:4242"] }
+            lighthouse: { am_lighthouse: $([ $end = server ] && echo true || echo false), hosts: [$([ $end = server ] || echo '"192.168.99.1"')] }
+            listen: { host: 0.0.0.0, port: 4242 }
+            firewall: { outbound: [{ port: any, proto: any, host: any }], inbound: [{ port: any, proto: any, host: any }] }
+            END
+            done
+            nebula -config server.yml >server.log 2>&1 &
+            """, """
+            nebula -config $LAB/client.yml >$LAB/client.log 2>&1 &
+            until ping -c 1 -W 1 192.168.99.1; do :; done
+            """),
+
+    TAILSCALE("the rules that Tailscale's agent sets", List.of("iptables"), List.of(), "", """
+            ip tuntap add tailscale0 mode tun
+            ip addr add 100.101.102.103/32 dev tailscale0
+            ip link set tailscale0 up
+            ip rule add pref 5210 fwmark 0x80000/0xff0000 table main
+            ip rule add pref 5230 fwmark 0x80000/0xff0000 table default
+            ip rule add pref 5250 fwmark 0x80000/0xff0000 unreachable
+            ip rule add pref 5270 table 52
+            ip route add $POOL dev tailscale0 table 52
+            iptables -N ts-input
+            iptables -I INPUT -j ts-input
+            iptables -A ts-input -s 100.64.0.0/10 ! -i tailscale0 -j DROP
+            """),
+
+    TAILSCALE_EXIT(
+            "the rules that Tailscale's agent sets for an exit node",
+            List.of("iptables"),
+            List.of(),
+            "",
+            TAILSCALE.script + "ip route add default dev tailscale0 table 52"),
+    PROVIDER("the provider's network inside 100.64.0.0/10", List.of(), List.of(), "", """
+            ip addr add 100.70.1.2/10 dev eth0
+            """),
+
+    IPV6_OFF("IPv6 is switched off", List.of("sysctl"), List.of(), "", """
+            sysctl -w net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1
+            """),
+
+    STRICT("strict rp_filter", List.of("sysctl"), List.of(), "", """
+            for each in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 >$each; done
+            """),
+
+    MTU("an MTU of 1,400", List.of(), List.of(), "", "ip link set eth0 mtu 1400");
+
+    private final String title;
+    private final String programs;
+    private final String settings;
+    private final String server;
+    private final String script;
+
+    /**
+     * @param programs the programs that it needs
+     * @param settings the files and folders of {@code /etc} that it changes
+     * @param server the script that runs before, on the machine that serves the VPN, or where the machine's own line
+     *     ends; empty for nothing
+     * @param script the script that starts it, and ends once it is in force
+     */
+    Neighbour(String title, List<String> programs, List<String> settings, String server, String script) {
+        this.title = title;
+        this.programs = String.join(" ", programs);
+        this.settings = String.join(" ", settings);
+        this.server = server;
+        this.script = script;
+    }
+
+    String title() {
+        return title;
+    }
+
+    List<String> programs() {
+        return words(programs);
+    }
+
+    List<String> settings() {
+        return words(settings);
+    }
+
+    /** Returns whether the server is at the other end of the machine's line, as a home's router is. */
+    boolean isOnTheLine() {
+        return this == DHCLIENT;
+    }
+
+    /** Returns whether it is a firewall that closes by its administrator's word, which the agent only reports. */
+    boolean closes() {
+        return this == UFW || this == NFTABLES_CLOSED;
+    }
+
+    /** Writes the scripts for a laboratory that is not in Java: {@code NAME}, and before it {@code NAME.server}. */
+    public static void write(Path folder) {
+        for (Neighbour each : values()) {
+            Trees.write(folder.resolve(each.name()), each.script);
+            Trees.write(folder.resolve(each.name() + ".server"), each.server);
+        }
+    }
+
+    String server() {
+        return server;
+    }
+
+    String script() {
+        return script;
+    }
+
+    private static List<String> words(String text) {
+        return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
+    }
+}

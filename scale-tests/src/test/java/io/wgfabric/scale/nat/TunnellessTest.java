@@ -1,0 +1,29 @@
+package io.wgfabric.scale.nat;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.Nat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A manager without a tunnel neither sees nor relays its peers. Its STUN server tells one that it is behind a NAT. */
+final class TunnellessTest extends LabTest {
+    TunnellessTest() {
+        super(FabricCluster.of(1, 2).routed().open(), "first answer after");
+    }
+
+    @Test
+    void anOlderPeerBehindANatReachesOutToANewerOne() {
+        FabricNode manager = fabric.prepare(Role.MGMT);
+        manager.begin(null, "--no-tunnel", "--stun-port", "3478");
+        await("the manager serves", () -> manager.machine().output().contains("is up."));
+        LabHost router = host("router");
+        Nat.on(router, Nat.Mapping.INDEPENDENT, 51_820);
+        FabricNode hidden = fabric.prepare(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
+        hidden.begin(fabric.peerToken());
+        hidden.awaitUp();
+        table.row(fabric.addPeer(fabric.peerToken(), List.of()).machine().awaitAnswer(hidden.v4()));
+    }
+}

@@ -1,0 +1,89 @@
+package io.wgfabric.simulation.cluster;
+
+import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.simulation.Rehearsal;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Trees;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the commands that start Java programs from this process's class path. Thread-safe. */
+public final class Jvm {
+    /** The system property in which the launcher says where it is. */
+    public static final String LAUNCHER = "fabric.launcher";
+
+    /** The options for a program that lives for minutes, and shall start soon. */
+    public static final List<String> QUICK = List.of(
+            "-XX:+UseSerialGC",
+            "-XX:-UsePerfData",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Xmx192m");
+
+    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
+    private static final List<String> CLASS_PATH =
+            List.of(System.getProperty("java.class.path").split(":", -1));
+
+    /** The jars come first, since Java archives no classes behind a folder of the class path. */
+    private static final String JARS =
+            CLASS_PATH.stream().filter(entry -> entry.endsWith(".jar")).collect(Collectors.joining(":"));
+
+    private static final String FOLDERS = CLASS_PATH.stream()
+            .filter(entry -> !entry.isEmpty() && !entry.endsWith(".jar"))
+            .collect(Collectors.joining(":"));
+
+    private static @Nullable Path archive;
+
+    private Jvm() {}
+
+    /** Returns the command that starts a class with {@link #QUICK}; an argument that is a list stands for its items. */
+    public static List<String> main(Class<?> program, Object... arguments) {
+        return main(QUICK, program, arguments);
+    }
+
+    /** Returns the command that starts a class with these options of Java. */
+    public static synchronized List<String> main(List<String> options, Class<?> program, Object... arguments) {
+        List<String> shared = archive == null ? List.of() : List.of("-XX:SharedArchiveFile=" + archive);
+        List<String> quiet = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
+        return Shell.words(
+                JAVA, shared, quiet, options, "-cp", JARS + ":" + FOLDERS, program.getName(), Shell.words(arguments));
+    }
+
+    /** Returns the {@code fabric} command: the launcher if that started this process, else its class. */
+    public static List<String> fabric(List<String> options) {
+        String launcher = System.getProperty(LAUNCHER);
+        if (launcher != null) {
+            // A lab is one build from its start to its end.
+            return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), launcher);
+        }
+        archiveClasses();
+        return main(options, FabricCommand.class);
+    }
+
+    /** Makes an archive of classes as the launcher does, once; later programs start as soon as those of users. */
+    public static synchronized void archiveClasses() {
+        if (archive != null) {
+            return;
+        }
+        Path folder = Trees.temporary(Trees.TEMPORARY, "fabric-classes-");
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> Trees.delete(folder)));
+        Path list = folder.resolve("classes.list");
+        Path made = folder.resolve("classes.jsa");
+        require(main(Shell.words(QUICK, "-XX:DumpLoadedClassList=" + list), Rehearsal.class));
+        require(Shell.words(
+                JAVA, "-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + made, "-cp", JARS));
+        archive = made;
+    }
+
+    private static void require(List<String> command) {
+        Shell.Result result = Shell.run(Await.LIMIT, Map.of(), command);
+        if (!result.ok()) {
+            throw new LabException("no archive of classes could be made: " + result.reason());
+        }
+    }
+}

@@ -1,0 +1,11 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.javalin.cli.CommandProvider;
+
+/** Adds {@code lab} to the {@code fabric} command. */
+public final class LabCommands implements CommandProvider {
+    @Override
+    public Object command() {
+        return new LabCommand();
+    }
+}

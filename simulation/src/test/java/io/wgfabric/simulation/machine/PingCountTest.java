@@ -1,0 +1,31 @@
+package io.wgfabric.simulation.machine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class PingCountTest {
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+        all answered is nothing lost                      | 0 1 2        | 3 | 0 | 0
+        gaps are counted, and the longest is known        | 0 2 -1 5 6 7 | 8 | 3 | 2
+        a request that later ones overtook is lost        | 0 3 4        | 5 | 2 | 2
+        requests at the end that were given up are lost   | 0 1 -2 -3 -4 | 5 | 3 | 3
+        an answer that came twice or late counts once     | 0 2 1 1      | 3 | 0 | 0
+        other lines count for nothing                     | killed       | 0 | 0 | 0
+        """)
+    void linesOfFpingAreCounted(String what, String numbers, int sent, int lost, int inARow) {
+        String printed = Stream.of(numbers.split(" ", -1))
+                .map(number -> number.startsWith("-")
+                        ? "[" + number.substring(1) + "], timed out (0.03 avg, 40% loss)"
+                        : "[" + number + "], 64 bytes, 0.045 ms (0.045 avg, 0% loss)")
+                .collect(Collectors.joining("\n10.120.0.5 : ", "10.120.0.5 : ", "\n"));
+        assertEquals(
+                new PingCount(sent, lost, Flow.INTERVAL.multipliedBy(inARow)),
+                PingCount.parse(printed, Flow.INTERVAL),
+                what);
+    }
+}
