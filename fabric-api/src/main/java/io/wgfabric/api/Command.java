@@ -478,4 +478,11 @@ public sealed interface Command {
             remove = List.copyOf(remove);
         }
     }
+
+    /** Sets the name servers of a private domain; without any the domain has no rule any more. */
+    record SetUpstream(Dns.Upstream upstream) implements Command {
+        public SetUpstream {
+            Objects.requireNonNull(upstream);
+        }
+    }
 }

@@ -89,5 +89,8 @@ public final class Limits {
     /** The greatest number of names that no node has by itself. */
     public static final int DNS_RECORDS = 1_000;
 
+    /** The greatest number of private domains with name servers of their own. */
+    public static final int DNS_UPSTREAMS = 16;
+
     private Limits() {}
 }

@@ -144,7 +144,8 @@ public final class CommandRegistry {
                     5,
                     Command.ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
-                    DnsRules::change));
+                    DnsRules::change),
+            kind("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsRules::setUpstream));
 
     private static final Map<Class<?>, Kind<?>> BY_TYPE =
             KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));

@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.ChangeDns;
 import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
@@ -11,6 +12,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Rejection.Reason;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /** The rules for names that no node has by itself. No name means a node and a record at once. */
 final class DnsRules {
@@ -52,7 +54,10 @@ final class DnsRules {
         }
         Dns dns;
         try {
-            dns = new Dns(command.domain() == null ? cluster.dns().domain() : command.domain(), records);
+            dns = new Dns(
+                    command.domain() == null ? cluster.dns().domain() : command.domain(),
+                    records,
+                    cluster.dns().upstreams());
         } catch (IllegalArgumentException e) {
             return Verdict.refused(SUBJECT, Reason.INVALID, String.valueOf(e.getMessage()));
         }
@@ -62,6 +67,22 @@ final class DnsRules {
                 SUBJECT,
                 "added " + command.add() + ", removed " + command.remove()
                         + (command.domain() == null ? "" : ", domain " + command.domain()));
+    }
+
+    static Verdict setUpstream(Draft draft, Command.SetUpstream command) {
+        Cluster cluster = Objects.requireNonNull(draft.cluster, "permissions ask for a cluster first");
+        Dns dns = cluster.dns().with(command.upstream());
+        if (dns.upstreams().size() > Limits.DNS_UPSTREAMS) {
+            return Verdict.refused(
+                    SUBJECT,
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.DNS_UPSTREAMS + " private domains, its limit; see 'fabric dns list'");
+        }
+        draft.cluster = cluster.withDns(dns);
+        draft.events.add(new Event.DnsChanged(dns));
+        return Verdict.accepted(
+                SUBJECT,
+                command.upstream().domain() + " at " + command.upstream().servers());
     }
 
     /** Whether a record has this name, so that no node can. */

@@ -12,6 +12,7 @@ package io.wgfabric.core.state;
  *   <li>4: only an admin lets managers in, and what nodes do by themselves has an audit chain of its own.
  *   <li>5: access policies; nodes can be renamed, tagged, and let in again after a long absence; a manager can make an
  *       admin.
+ *   <li>6: private domains have name servers of their own.
  * </ul>
  */
 public final class Levels {
@@ -19,7 +20,7 @@ public final class Levels {
     public static final int FIRST = 1;
 
     /** The highest level that this software knows. */
-    public static final int NEWEST = 5;
+    public static final int NEWEST = 6;
 
     /**
      * The level from which on the state's time follows the clocks of a majority, and answers age by the running time.

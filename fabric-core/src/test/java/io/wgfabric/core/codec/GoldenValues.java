@@ -101,6 +101,9 @@ public final class GoldenValues {
             "corp.example",
             List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
 
+    private static final Dns.Upstream UPSTREAM =
+            new Dns.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+
     private GoldenValues() {}
 
     static Bytes bytes(int length, int value) {
@@ -229,6 +232,7 @@ public final class GoldenValues {
         commands.put(
                 "change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new NodeName("old"))));
         commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
+        commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
         commands.put("set-policy-1-none", new Command.SetPolicy(null));
         return commands;
     }
@@ -276,6 +280,8 @@ public final class GoldenValues {
             outcomes.put(
                     "accepted-" + event.getClass().getSimpleName(), new Outcome.Accepted(revision, List.of(event)));
         }
+        Dns forwarded = DNS.with(UPSTREAM);
+        outcomes.put("accepted-upstream", new Outcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
         outcomes.put(
                 "rejected",
                 new Outcome.Rejected(revision, new Rejection(Rejection.Reason.POOL_EXHAUSTED, "no address is left")));
