@@ -1,5 +1,6 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.names.NameServer;
 import io.wgfabric.agent.paths.Candidate;
 import io.wgfabric.agent.paths.Echo;
 import io.wgfabric.agent.paths.Path;
@@ -183,7 +184,7 @@ final class DesiredNetworks {
                                 .toList(),
                         elsewhere,
                         self.api() == null ? Set.of() : Set.of(Routing.port(self.api())),
-                        Signals.PORT))
+                        Set.of(Signals.PORT, NameServer.PORT)))
                 .orElse(null);
     }
 

@@ -34,7 +34,7 @@ final class HostRules {
     private final Confinement confinement;
     private final Forwarding forwarding;
     private final PacketFilter filter;
-    private final HostsFile names;
+    private final HostNames names;
     private final Neighbours neighbours;
 
     /** The last forwarding that managers asked for and that this host does not do, or only in part. */
@@ -53,7 +53,7 @@ final class HostRules {
         Set<String> interfaces = interfaceName == null ? Set.of() : Tunnels.interfaceNames(interfaceName);
         confinement = new Confinement(firewall, interfaces);
         forwarding = new Forwarding(interfaces, memory.forwarding(), firewall);
-        names = new HostsFile(interfaceName);
+        names = new HostNames(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
         neighbours = new Neighbours(interfaces);
     }
@@ -81,7 +81,7 @@ final class HostRules {
     void follow(Netmap current, Netmap.Member self, boolean here) throws IOException {
         Forwarding.Duty duty = own(DesiredNetworks.forwarding(current, self));
         forwarding.set(duty);
-        names.keep(memory.named() ? current : null);
+        names.keep(current, self, memory.named());
         if (here) {
             neighbours.keep(current.pools(), !duty.isNone());
         }
@@ -91,13 +91,14 @@ final class HostRules {
     void clear() {
         forwarding.set(Forwarding.Duty.NONE);
         filter.keep(null);
-        names.keep(null);
+        names.clear();
         neighbours.keep(List.of(), false);
     }
 
-    /** Stops listening for changes of the firewall; the rules stay. */
+    /** Stops listening for changes of the firewall, and for questions; the rules stay. */
     void release() {
         firewall.release();
+        names.release();
     }
 
     /**

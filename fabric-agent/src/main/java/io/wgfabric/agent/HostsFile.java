@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostsFile {
     private static final Logger LOGGER = System.getLogger(HostsFile.class.getName());
-    private static final Path USUAL = Path.of("/etc/hosts");
+    static final Path USUAL = Path.of("/etc/hosts");
 
     private static final Path NAMESPACES = Path.of("/run/netns");
     private static final String INODE = "unix:ino";
@@ -48,11 +48,6 @@ final class HostsFile {
     /** The time of the last change and the size of the file, as last seen. */
     private record Seen(FileTime changed, long size) {}
 
-    /** @param interfaceName null for a node whose tunnel and names are an application's own matter */
-    HostsFile(@Nullable String interfaceName) {
-        this(USUAL, String.valueOf(interfaceName), interfaceName == null || isShared());
-    }
-
     /** @param shared whether it is another machine's file too */
     HostsFile(Path file, String interfaceName, boolean shared) {
         this.file = file;
@@ -65,7 +60,7 @@ final class HostsFile {
      * Whether this machine's file is another one's too. A network namespace that was made by {@code ip netns} is a
      * machine of its own, and has the file of the host unless somebody gave it another one, which then is a mount.
      */
-    private static boolean isShared() {
+    static boolean isShared() {
         try (Stream<Path> named = Files.isDirectory(NAMESPACES) ? Files.list(NAMESPACES) : Stream.empty()) {
             Object own = Files.getAttribute(Path.of("/proc/self/ns/net"), INODE);
             for (Path each : named.toList()) {

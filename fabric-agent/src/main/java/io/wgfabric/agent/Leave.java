@@ -53,7 +53,7 @@ public final class Leave {
             Set<String> interfaces = Tunnels.interfaceNames(interfaceName);
             new Forwarding(interfaces, store.host().forwarding(), firewall).set(Forwarding.Duty.NONE);
             new PacketFilter(firewall, interfaceName, interfaces).keep(null);
-            new HostsFile(interfaceName).keep(null);
+            new HostNames(interfaceName).clear();
             new Neighbours(interfaces).keep(List.of(), false);
             Ways none = Ways.none(Set.of(identity.mainPort(), identity.sparePort()));
             tunnel.keep(none);

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
@@ -16,14 +18,17 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Ports;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.Selector;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.Keys;
@@ -40,8 +45,12 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -247,6 +256,54 @@ class CostsTest {
         assertSame(published, fabric.netmaps().since(then.edition(), now, node).orElseThrow());
         assertNotSame(
                 published, fabric.netmaps().since(now.edition(), now, node).orElseThrow());
+    }
+
+    /** Prints the table of docs/POLICY.md. */
+    @Test
+    void aPolicyCostsASignatureForEachConfigurationThatItChanges() {
+        NodeId hub = join(List.of(REACH));
+        decide(new OfferRoutes(hub, POOLS));
+        decide(new SetHub(hub, true));
+        for (int size : new int[] {10, 100, 1_000}) {
+            while (joined < size) {
+                join();
+            }
+            for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
+                decide(new SetMeshPolicy(new MeshPolicy(topology, null)));
+                Map<NodeId, PublishedNetmap> before = open("tcp/80");
+                long signed = fabric.keyring().signer().signatures();
+                IntSummaryStatistics bytes = open("tcp/443").entrySet().stream()
+                        .flatMap(each -> Stream.ofNullable(each.getValue()
+                                .after(before.getOrDefault(each.getKey(), each.getValue())
+                                        .edition())))
+                        .mapToInt(delta -> delta.line().length)
+                        .summaryStatistics();
+                long signatures = fabric.keyring().signer().signatures() - signed;
+                System.out.printf(
+                        "figure: a rule among %d in a %s: %d signatures, %d bytes to each of %d%n",
+                        size, topology.text(), signatures, bytes.getMax(), bytes.getCount());
+                assertEquals(topology == Topology.MESH ? size : 2, bytes.getCount(), "nodes that are told");
+                // Now and then a whole configuration is signed beside the change.
+                assertAtMost(topology == Topology.MESH ? 2 : 4, (double) signatures, "signatures");
+                assertAtMost(800, bytes.getMax(), "bytes to each");
+            }
+        }
+    }
+
+    /** Opens a port of one node to another, and returns what each node is told then. */
+    private Map<NodeId, PublishedNetmap> open(String port) {
+        AccessRule rule = new AccessRule(
+                List.of(Selector.parse("node:peer-2")),
+                List.of(Selector.parse("node:peer-3")),
+                List.of(Ports.parse(port)));
+        decide(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        FabricView view = fabric.fabric().view();
+        return view.nodes().stream()
+                .collect(Collectors.toMap(
+                        Node::id,
+                        node -> fabric.netmaps()
+                                .at(view, node.id(), Edition.NONE)
+                                .orElseThrow()));
     }
 
     private static void assertAtMost(double limit, double measured, String what) {

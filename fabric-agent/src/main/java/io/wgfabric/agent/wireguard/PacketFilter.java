@@ -38,7 +38,7 @@ public final class PacketFilter {
      * @param elsewhere the addresses of other nodes and the networks behind those, where this node only passes packets
      *     on: the receiver decides
      * @param services the TCP ports at which this node serves the fabric itself
-     * @param signals the UDP port at which nodes tell each other of dead ways
+     * @param signals the UDP ports at which nodes tell each other of dead ways, and ask for names
      */
     public record Scope(
             List<FilterRule> rules,
@@ -46,7 +46,7 @@ public final class PacketFilter {
             List<Prefix> behind,
             List<Prefix> elsewhere,
             Set<Integer> services,
-            int signals) {}
+            Set<Integer> signals) {}
 
     /** @param names the names of the interfaces of both planes */
     public PacketFilter(Firewall firewall, String interfaceName, Set<String> names) {

@@ -52,7 +52,9 @@ final class PacketRules {
 
     private String text(PacketFilter.Scope wanted, String interfaces) {
         StringBuilder itself = new StringBuilder(OF_THE_FABRIC);
-        itself.append("    udp dport ").append(wanted.signals()).append(" accept\n");
+        itself.append("    udp dport ")
+                .append(braces(new TreeSet<>(wanted.signals())))
+                .append(" accept\n");
         if (!wanted.services().isEmpty()) {
             itself.append("    tcp dport ").append(braces(wanted.services())).append(" accept\n");
         }

@@ -27,7 +27,7 @@ class PacketFilterTest {
 
     private static PacketFilter.Scope scope(Lab.Node node, FilterRule... rules) {
         return new PacketFilter.Scope(
-                List.of(rules), List.of(node.v4, node.v6), node.behind, POOLS, Set.of(7443), 51_819);
+                List.of(rules), List.of(node.v4, node.v6), node.behind, POOLS, Set.of(7443), Set.of(51_819));
     }
 
     private static FilterRule from(Lab.Node node, String... ports) {

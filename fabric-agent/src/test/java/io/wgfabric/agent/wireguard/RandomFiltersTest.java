@@ -109,7 +109,7 @@ class RandomFiltersTest {
                                     List.of(BEHIND),
                                     List.of(),
                                     Set.of(SERVICE),
-                                    51_819)));
+                                    Set.of(51_819))));
                     StringBuilder question = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {

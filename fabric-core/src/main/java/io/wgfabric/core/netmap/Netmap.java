@@ -140,6 +140,14 @@ public record Netmap(
                         .of(self.party(), self.routes() == null ? List.of() : self.routes()));
     }
 
+    /** Whether the access policy opens any port of one node to another. */
+    public boolean opensAny(Member from, Member to) {
+        Party source = from.party();
+        Party target = to.party();
+        return rules == null
+                || rules.stream().anyMatch(rule -> source.isMeantBy(rule.from()) && target.isMeantBy(rule.to()));
+    }
+
     /** Whether nodes have a tunnel with the hubs alone. */
     public boolean isHubbed() {
         return topology == Topology.HUB;

@@ -3,6 +3,7 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Dns;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.OperatorId;
@@ -21,7 +22,10 @@ public final class Replies {
      * @param domain the domain that follows each name
      */
     public record DnsAnswer(
-            String domain, List<NameRow> names, @Nullable Boolean stale) {}
+            String domain,
+            List<NameRow> names,
+            List<Dns.Upstream> upstreams,
+            @Nullable Boolean stale) {}
 
     /** @param node whether the name is a node's own */
     public record NameRow(NodeName name, String type, String target, boolean node) {}

@@ -2,7 +2,10 @@ package io.wgfabric.javalin.cli;
 
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
@@ -21,7 +24,8 @@ import tools.jackson.databind.JsonNode;
             DnsCommand.ListNames.class,
             DnsCommand.Add.class,
             DnsCommand.Remove.class,
-            DnsCommand.Domain.class
+            DnsCommand.Domain.class,
+            DnsCommand.Upstream.class
         },
         footerHeading = "%nExamples:%n",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
@@ -53,6 +57,9 @@ final class DnsCommand {
                             row.path("type").asString(),
                             row.path("target").asString(),
                             row.path("node").asBoolean() ? "a node" : "a record");
+                }
+                for (JsonNode rule : dns.path("upstreams")) {
+                    table.row(rule.path("domain").asString(), "NS", Cells.joined(rule.path("servers")), "an upstream");
                 }
                 return table.toString();
             });
@@ -125,6 +132,40 @@ final class DnsCommand {
                     ? call("GET", "", null)
                     : call("PUT", "/domain", new Bodies.NewDomain(domain.get(0)));
             printer.print(dns, () -> dns.path("domain").asString() + "\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "upstream",
+            description = "Let nodes ask the name servers of a private domain for its names.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
+                "  fabric dns upstream corp.example none"
+            })
+    static final class Upstream extends About {
+        @Parameters(index = "0", paramLabel = "DOMAIN", description = "The private domain.")
+        private String domain = "";
+
+        @Parameters(
+                index = "1..*",
+                arity = "1..*",
+                paramLabel = "SERVER",
+                description = "ADDRESS[:PORT], at most three; or none.")
+        private List<String> servers = List.of();
+
+        @Override
+        public Integer call() throws IOException {
+            List<Endpoint> parsed = servers.stream()
+                    .filter(server -> !server.equals("none"))
+                    .map(server -> server.matches("(\\[.*]|[^:]*):\\d+")
+                            ? Endpoint.parse(server)
+                            : new Endpoint(Address.parse(server), 53))
+                    .toList();
+            JsonNode dns = call("PUT", "/upstreams", new Dns.Upstream(domain, parsed));
+            String whom = parsed.isEmpty() ? "their own name servers" : String.join(", ", servers);
+            printer.print(dns, () -> "Nodes ask " + whom + " for the names in " + domain + ".\n");
             return 0;
         }
     }

@@ -41,7 +41,7 @@ final class DnsRoutes {
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
         dns.records().forEach(record -> names.add(row(record, false)));
-        return new DnsAnswer(dns.domain(), names, stale);
+        return new DnsAnswer(dns.domain(), names, dns.upstreams(), stale);
     }
 
     private static NameRow row(DnsRecord record, boolean node) {
@@ -71,6 +71,10 @@ final class DnsRoutes {
 
     void setDomain(Context ctx) {
         change(ctx, new Command.ChangeDns(Answers.body(ctx, NewDomain.class).domain(), List.of(), List.of()));
+    }
+
+    void setUpstream(Context ctx) {
+        change(ctx, new Command.SetUpstream(Answers.body(ctx, Dns.Upstream.class)));
     }
 
     private void change(Context ctx, Command command) {

@@ -22,6 +22,7 @@ import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.Dns;
 import io.wgfabric.api.PoolUse;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.AddressRow;
@@ -264,6 +265,10 @@ final class Routes {
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
                         .does("Sets the domain behind each name.")
                         .takes(Bodies.NewDomain.class)
+                        .gives(Replies.DnsAnswer.class),
+                route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
+                        .does("Sets the name servers of a private domain; without any its rule goes.")
+                        .takes(Dns.Upstream.class)
                         .gives(Replies.DnsAnswer.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
                         .does("Makes a join token. Its text stands in this answer alone.")

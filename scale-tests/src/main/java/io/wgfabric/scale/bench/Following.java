@@ -48,6 +48,9 @@ public final class Following {
      */
     private static final String OWN_ADDRESS = "198.19.255.254";
 
+    /** {@code -Dbench.policies=true} measures new access policies that name every peer, in the place of joins. */
+    private static final boolean POLICIES = Boolean.getBoolean("bench.policies");
+
     private static final int FIRST_PORT = 20_000;
     private static final int TOGETHER = 8;
 
@@ -122,7 +125,11 @@ public final class Following {
             Await.until("the agent has its interface", LIMIT, Following::hasInterface);
             List<Cost> costs = new ArrayList<>();
             Table table = new Table(
-                    "members", "agent, ms a join", "wireguard-go, ms a join", "agent at rest", "agent resident, MiB");
+                    "members",
+                    "agent, ms a change",
+                    "wireguard-go, ms a change",
+                    "agent at rest",
+                    "agent resident, MiB");
             int only = Run.number("members", 0);
             for (int size : only == 0 ? SIZES : new int[] {only}) {
                 run.load();
@@ -175,7 +182,7 @@ public final class Following {
 
     private Cost measure(int size, ProcessHandle agent) throws Exception {
         int measured = Math.min(Run.number("rounds", 20), size / 2);
-        grow(size - measured);
+        grow(POLICIES ? size : size - measured);
         ProcessHandle wireGuard = wireGuard();
         rest(SETTLING);
         Duration rest = Duration.ofSeconds(Run.number("seconds", 20));
@@ -188,7 +195,23 @@ public final class Following {
         wireGuardBefore = Usage.of(wireGuard);
         long began = System.nanoTime();
         for (int i = 0; i < measured; i++) {
-            join(members++);
+            if (POLICIES) {
+                managers.rest()
+                        .decide(
+                                "PUT",
+                                "/v1/policy",
+                                Map.of(
+                                        "rules",
+                                        List.of(Map.of(
+                                                "from",
+                                                List.of("role:peer"),
+                                                "to",
+                                                List.of("*"),
+                                                "ports",
+                                                List.of("tcp/" + (size + i))))));
+            } else {
+                join(members++);
+            }
             rest(PAUSE);
         }
         Duration took = Duration.ofNanos(System.nanoTime() - began);

@@ -1,9 +1,11 @@
 package io.wgfabric.simulation.netns;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Trees;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -19,6 +21,9 @@ public final class LabHost extends LocalMachine {
     private final Path run;
     private volatile Address address;
     private volatile String routes = "";
+
+    /** The process that keeps a root of this host's own; 0 while it has that of the machine. */
+    private volatile long root;
 
     LabHost(LabNetwork network, String name, Address address) {
         super(network, name, address);
@@ -53,6 +58,9 @@ public final class LabHost extends LocalMachine {
     /** Puts the command into a session of its own, so that Ctrl-C is for the lab, which then ends its hosts itself. */
     @Override
     protected List<String> enter(List<String> command) {
+        if (root != 0) {
+            return Shell.words("nsenter", "-t", root, "-m", "-n", "setsid", super.enter(command));
+        }
         String script = "mount --bind \"$0\" /run && exec setsid \"$@\"";
         return Shell.words("ip", "netns", "exec", namespace, "sh", "-c", script, run, super.enter(command));
     }
@@ -72,6 +80,26 @@ public final class LabHost extends LocalMachine {
     /** Gives it a copy of a file or folder of {@code /etc} that it may change; programs that start later see it. */
     public void copySettings(String name) {
         Namespaces.copySettings(namespace, name);
+    }
+
+    /** Gives it its own {@code /etc} and {@code /usr} from now on, with the files of one more package of Debian. */
+    public void unpack(String name) {
+        String script = """
+        cd $0; mkdir layers; mount -t tmpfs tmpfs layers; cp /etc/hosts .
+        for top in etc usr; do
+          mkdir layers/$top layers/work-$top
+          mount -t overlay overlay -o lowerdir=/$top,upperdir=layers/$top,workdir=layers/work-$top /$top
+        done
+        cp hosts /etc/hosts
+        dpkg-deb --fsys-tarfile *.deb | tar -x --keep-directory-symlink -C /
+        touch unpacked; exec sleep infinity
+        """;
+        // A part of systemd runs only with the version of the rest.
+        String version = name.startsWith("systemd") ? "=" + sh("dpkg-query -W -f '${Version}' systemd") : "";
+        Shell.require("env", "-C", disk().toString(), "apt-get", "download", name + version);
+        Process keeper = converse(Shell.words("sh", "-ec", script, disk()));
+        Await.until(name + " is unpacked", LIMIT, () -> Files.exists(disk().resolve("unpacked")));
+        root = keeper.pid();
     }
 
     public List<ProcessHandle> processes() {

@@ -1,0 +1,187 @@
+package io.wgfabric.agent.names;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Dns;
+import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Selector;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.SimpleResolver;
+import org.xbill.DNS.Type;
+
+/** Name servers on loopback addresses, asked over real sockets. Node 1 is a hub, 2 may reach 3, and nobody reaches 4. */
+final class NameServerTest {
+    private static final Dns DNS = new Dns(
+            "fabric.internal",
+            List.of(record("www", "n3"), record("both", "n3"), record("both", "192.0.2.1"), record("gone", "n9")));
+
+    private final String net = "127.77." + ThreadLocalRandom.current().nextInt(256) + ".";
+    private final List<NameServer> servers = new ArrayList<>();
+
+    private static DnsRecord record(String name, String target) {
+        return new DnsRecord(new NodeName(name), target);
+    }
+
+    private Endpoint at(int node) {
+        return new Endpoint(Address.parse(net + node), NameServer.PORT);
+    }
+
+    /** Starts the server of the hub, which is told of these nodes. */
+    private void start(Dns dns, int... nodes) throws IOException {
+        NodeKeys keys = new NodeKeys(
+                PrivateKey.generate(new SecureRandom()).publicKey(),
+                PrivateKey.generate(new SecureRandom()).publicKey());
+        NodeEndpoints below = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51_820, 51_821);
+        List<Member> members = IntStream.of(nodes)
+                .mapToObj(n -> new Member(
+                        NodeId.of(n),
+                        new NodeName("n" + n),
+                        n == 1 ? Role.MGMT : Role.PEER,
+                        List.of(at(n).address(), Address.parse("fd00::" + n)),
+                        keys,
+                        below,
+                        Instant.EPOCH,
+                        null,
+                        null))
+                .toList();
+        AccessRule rule = new AccessRule(List.of(Selector.parse("node:n2")), List.of(Selector.parse("node:n3")), null);
+
+        Netmap netmap = new Netmap(
+                ClusterId.of(1),
+                1,
+                Revision.ZERO,
+                1_420,
+                List.of(Prefix.parse(net + "0/24")),
+                members,
+                null,
+                null,
+                Topology.HUB,
+                null,
+                List.of(rule),
+                dns);
+        servers.add(new NameServer(at(1), () -> new NameServer.Scope(netmap, List.of())));
+    }
+
+    @AfterEach
+    void close() {
+        servers.forEach(NameServer::close);
+    }
+
+    private static Message query(String question) {
+        String[] words = question.split(" ", -1);
+        return Message.newQuery(
+                Record.newRecord(Name.fromConstantString(words[0] + "."), Type.value(words[1]), DClass.IN));
+    }
+
+    private InetSocketAddress socket(int node, int port) {
+        return new InetSocketAddress(at(node).address().toInetAddress(), port);
+    }
+
+    /** Returns the code and the data of an answer. The client asks again by TCP if the datagram was cut. */
+    private String ask(int from, String question) throws IOException {
+        SimpleResolver client = new SimpleResolver(socket(1, NameServer.PORT));
+        client.setLocalAddress(socket(from, 0));
+        Message answer = client.send(query(question));
+        return Stream.concat(
+                        Stream.of(Rcode.string(answer.getRcode())),
+                        answer.getSection(Section.ANSWER).stream().map(Record::rdataToString))
+                .collect(Collectors.joining(" "))
+                .replace(net, "#");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        1 | N4.Fabric.Internal A    | NOERROR #4
+        1 | n4.fabric.internal AAAA | NOERROR fd00:0:0:0:0:0:0:4
+        1 | n4.fabric.internal MX   | NOERROR
+        1 | fabric.internal A       | NOERROR
+        1 | www.fabric.internal A   | NOERROR n3.fabric.internal. #3
+        1 | both.fabric.internal A  | NOERROR #3 192.0.2.1
+        1 | gone.fabric.internal A  | NXDOMAIN
+        1 | 4.@ PTR                 | NOERROR n4.fabric.internal.
+        1 | 9.@ PTR                 | NXDOMAIN
+        1 | example.org A           | REFUSED
+        2 | n3.fabric.internal A    | NOERROR #3
+        2 | n4.fabric.internal A    | NXDOMAIN
+        2 | 4.@ PTR                 | NXDOMAIN
+        4 | www.fabric.internal A   | NXDOMAIN
+        2 | a.corp.example A        | REFUSED
+        1 | a.corp.example A        | SERVFAIL
+        """)
+    void aHubTellsEachWhatItMayKnow(int from, String question, String answer) throws IOException {
+        start(DNS.with(new Dns.Upstream("corp.example", List.of(at(9)))), 1, 2, 3, 4);
+        assertEquals(answer, ask(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
+    }
+
+    @Test
+    void anAnswerThatFitsNoDatagramComesByTcp() throws IOException {
+        start(
+                new Dns(
+                        "fabric.internal",
+                        IntStream.range(0, 200)
+                                .mapToObj(n -> record("many", "192.0.2." + n))
+                                .toList()),
+                1);
+        assertEquals(201, ask(1, "many.fabric.internal A").split(" ", -1).length);
+    }
+
+    @Test
+    void strangersAndWhatIsNoQuestionGetNoAnswer() throws IOException {
+        start(DNS, 1, 2, 3, 4);
+        byte[] good = query("n3.fabric.internal A").toWire();
+        Message answer = query("n3.fabric.internal A");
+        answer.getHeader().setFlag(Flags.QR);
+        try (DatagramChannel stranger = DatagramChannel.open().bind(socket(9, 0));
+                DatagramChannel member = DatagramChannel.open().bind(socket(2, 0))) {
+            stranger.send(ByteBuffer.wrap(good), socket(1, NameServer.PORT));
+            member.send(ByteBuffer.wrap(answer.toWire()), socket(1, NameServer.PORT));
+            for (int length = 0; length < good.length; length++) {
+                member.send(ByteBuffer.wrap(good, 0, length), socket(1, NameServer.PORT));
+            }
+            // Datagrams are served in their order, so all of those have had their turn after this one.
+            assertEquals("NOERROR #3", ask(2, "n3.fabric.internal A"));
+            for (DatagramChannel channel : List.of(stranger, member)) {
+                channel.configureBlocking(false);
+                assertNull(channel.receive(ByteBuffer.allocate(512)));
+            }
+        }
+    }
+}
