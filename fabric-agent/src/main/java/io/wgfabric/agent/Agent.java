@@ -308,12 +308,18 @@ public final class Agent implements AutoCloseable {
             // The packet filter comes first, so that no packet of a new pair comes in before the rules for it are
             // there.
             reporting.open(host.admit(current, self));
+            Ways ways = routing.ways(current, self, desired, networks.lines(), client.managers());
+            if (actual.main().publicKey() == null) {
+                // A new interface gets packets at once, and without the rules their answers would leave in the clear.
+                keep(ways);
+            }
+            pace.hold(paths.untilMove(clock.instant()));
             try {
                 tunnel.apply(plan.changes());
             } finally {
                 // The routing rules are kept also while the interface cannot be mended: else its packets would leave in
                 // the clear.
-                keep(routing.ways(current, self, desired, networks.lines(), client.managers()));
+                keep(ways);
             }
             tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
             host.follow(current, self, networks.isHere());

@@ -185,7 +185,7 @@ public final class ControlClient {
             boolean hopeless = !insists;
             boolean slow = false;
             ControlException unreachable = null;
-            for (String manager : managers.asked(patient)) {
+            for (String manager : managers.asked()) {
                 HttpClient client = clients.get(patient);
                 try {
                     T result = ask(client, manager, method, path, body, answer, requestId, timeout);
@@ -266,7 +266,7 @@ public final class ControlClient {
         while (true) {
             ControlException last = null;
             boolean slow = false;
-            for (String manager : managers.asked(patient)) {
+            for (String manager : managers.asked()) {
                 HttpClient client = clients.get(patient);
                 try {
                     HttpRequest request = request(

@@ -83,6 +83,7 @@ final class HostRules {
         forwarding.set(duty);
         names.keep(current, self, memory.named());
         if (here) {
+            neighbours.listen(firewall);
             neighbours.keep(current.pools(), !duty.isNone());
         }
     }

@@ -61,14 +61,10 @@ final class Managers {
         within = List.copyOf(managers);
     }
 
-    /**
-     * Returns the addresses to ask, in their order.
-     *
-     * @param patient whether each manager gets the long timeout; then none is asked at two addresses
-     */
-    List<String> asked(boolean patient) {
+    /** Returns the addresses to ask, in their order. */
+    List<String> asked() {
         List<String> known = within;
-        if (known.isEmpty() || patient) {
+        if (known.isEmpty()) {
             return outside;
         }
         Set<String> asked = new LinkedHashSet<>();

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -72,6 +73,15 @@ final class Pace {
     void begin() {
         began = System.nanoTime();
         atWork = false;
+    }
+
+    /** Waits within a comparison, which does not count as slower for that. */
+    void hold(Duration time) {
+        long end = System.nanoTime() + time.toNanos();
+        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+        began += time.toNanos();
     }
 
     /** Notes that other nodes wait for what is left to do here. */

@@ -43,16 +43,19 @@ public final class Paths {
     private static final Duration PATIENCE_EACH = Duration.ofMillis(100);
 
     /**
-     * The time for which one candidate is tried: a little longer than WireGuard's pause between handshakes
-     * (REKEY_TIMEOUT).
+     * The time for which one candidate is tried: WireGuard's pause between two handshakes (REKEY_TIMEOUT), and
+     * room for an end that begins late. So two first handshakes that collide get a second try.
      */
-    static final Duration TRY = Duration.ofSeconds(6);
+    static final Duration TRY = Duration.ofSeconds(8);
 
     /** The head start of the end that begins. */
     static final Duration HEAD_START = Duration.ofMillis(300);
 
-    /** The time after a handshake at which both ends move to the new session: together, without telling each other. */
+    /** The time after a handshake at which both ends decide to move to the new session, without telling each other. */
     static final Duration MOVE_AFTER = Duration.ofMillis(250);
+
+    /** The time between that decision and the move itself, in which the slower end gets ready too. */
+    private static final Duration GET_READY = Duration.ofMillis(150);
 
     /**
      * The pause between two attempts of a pair whose NATs use one port for all destinations. Other pairs might never
@@ -118,6 +121,7 @@ public final class Paths {
     private Set<NodeId> left = new TreeSet<>();
     private Duration pause = AT_REST;
     private @Nullable NodeId hub;
+    private @Nullable Instant moveAt;
 
     /**
      * Decides the path to every other node. In a hub topology a node that is no hub talks to hubs directly and to all
@@ -128,6 +132,7 @@ public final class Paths {
      */
     public Map<NodeId, Path> decide(
             Netmap netmap, Member self, ActualNetwork actual, Function<NodeId, Echo> echoes, Instant wallClock) {
+        moveAt = null;
         Round round = new Round(netmap, self, actual, echoes, wallClock);
         Map<NodeId, Path> paths = new LinkedHashMap<>();
         for (Member other : netmap.members()) {
@@ -186,6 +191,20 @@ public final class Paths {
     /** Returns how long the next look may wait, as far as paths are concerned. */
     public Duration pause() {
         return pause;
+    }
+
+    /**
+     * Returns how long the last decision has to wait before it is carried out. WireGuard takes a node's packets by one
+     * way only, so those are lost that are sent after one end has moved and before the other one has.
+     */
+    public Duration untilMove(Instant now) {
+        Duration left = moveAt == null ? Duration.ZERO : Duration.between(now, moveAt);
+        return left.isNegative() || left.compareTo(GET_READY) > 0 ? Duration.ZERO : left;
+    }
+
+    private void moveTogether(Pair pair, Instant handshake) {
+        pair.direct = true;
+        moveAt = handshake.plus(MOVE_AFTER).plus(GET_READY);
     }
 
     /** Whether other nodes may send each other packets through this one. */
@@ -362,7 +381,9 @@ public final class Paths {
             if (session.live() && handshake != null) {
                 Duration left = Duration.between(now, handshake.plus(MOVE_AFTER));
                 // A clock that was set back does not count.
-                pair.direct |= left.isNegative() || left.isZero() || left.compareTo(MOVE_AFTER) > 0;
+                if (!pair.direct && (left.isNegative() || left.isZero() || left.compareTo(MOVE_AFTER) > 0)) {
+                    moveTogether(pair, handshake);
+                }
                 pair.met = now;
                 pause = pair.direct ? pause : shorter(pause, shorter(left, TRYING_HARD));
             } else if (!isRotating(other) && !now.isBefore(pair.met.plus(patience()))) {
@@ -430,7 +451,7 @@ public final class Paths {
             if (live && handshake != null) {
                 Duration left = Duration.between(now, handshake.plus(MOVE_AFTER));
                 if (left.isNegative() || left.isZero()) {
-                    pair.direct = true;
+                    moveTogether(pair, handshake);
                     pair.pulse.beats(now);
                     return new Path.Direct(candidates.isEmpty() ? null : candidates.get(0), true, KEEPALIVE_SECONDS);
                 }
@@ -450,6 +471,8 @@ public final class Paths {
             pair.leftByOther = false;
             pair.direct = false;
             pair.closed = handshake == null ? pair.closed : handshake;
+            // After a longer pause the head start would be over: both ends would begin at once, and collide.
+            pause = shorter(pause, TRYING_HARD);
             return new Path.Relayed(via, null);
         }
 

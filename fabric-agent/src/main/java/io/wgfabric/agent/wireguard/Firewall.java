@@ -60,6 +60,14 @@ public final class Firewall {
         listener = told;
     }
 
+    /** Returns how many changes of any rules were heard of; listens from the first call on. */
+    long changes() {
+        if (isInstalled() && monitor.running() == null) {
+            monitor.start();
+        }
+        return heard.get();
+    }
+
     /** The rules of a table as nft prints them; empty if there is none. */
     String read(String table) {
         return isInstalled() ? commands.run(NFT, "list", "table", "inet", table).text() : "";
@@ -72,9 +80,7 @@ public final class Firewall {
      * @return why they are not in force; empty if they are
      */
     String keep(String table, String rules) {
-        if (isInstalled() && monitor.running() == null) {
-            monitor.start();
-        }
+        var unused = changes();
         watched.add(table);
         String problem = keepLoosely(table, rules);
         if (problem.isEmpty()) {

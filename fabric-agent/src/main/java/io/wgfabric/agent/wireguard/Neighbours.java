@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>firewalld lets in little by interfaces that are in no zone, and forwards nothing between them: the fabric's are
  *       in its zone {@code trusted}, unless somebody has chosen another one.
  * </ul>
- * For a firewall without such a place, the line that mends it is logged once. Looks now and then, since those programs
+ * For a firewall without such a place, the line that mends it is logged once. Looks again and again, since those programs
  * set all of their rules anew when they start. Confined to one thread.
  */
 public final class Neighbours {
@@ -39,6 +40,7 @@ public final class Neighbours {
     private final Set<String> said = new TreeSet<>();
     private @Nullable Needs before;
     private long lookedNanos;
+    private long heard;
 
     /**
      * The traffic of the fabric that other firewalls have to let through.
@@ -62,6 +64,15 @@ public final class Neighbours {
     Neighbours(Set<String> interfaces, Commands commands) {
         this.interfaces = new TreeSet<>(interfaces);
         this.commands = commands;
+    }
+
+    /** Has the next call of {@link #keep} look at once if the firewall has changed, and that may concern the fabric. */
+    public void listen(Firewall firewall) {
+        if (before != null && !before.isNone()) {
+            long changes = firewall.changes();
+            lookedNanos -= changes == heard ? 0 : PAUSE_NANOS;
+            heard = changes;
+        }
     }
 
     /** Puts the rules in place; without pools and anything to forward, they are taken away. */
@@ -138,6 +149,9 @@ public final class Neighbours {
                 docker.add("-o " + name + " -m conntrack --ctstate RELATED,ESTABLISHED " + OURS + " -j ACCEPT");
                 docker.add("-i " + name + ' ' + OURS + " -j ACCEPT");
             }
+        }
+        // A node's packets to its own address, such as questions for names, come by the loopback interface.
+        for (String name : Stream.concat(interfaces.stream(), Stream.of("lo")).toList()) {
             pools.stream()
                     .filter(pool -> pool.isV4() && pool.overlaps(SHARED_SPACE))
                     .forEach(pool -> tailscale.add("-s " + pool + " -i " + name + ' ' + OURS + " -j RETURN"));

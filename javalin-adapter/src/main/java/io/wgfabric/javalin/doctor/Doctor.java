@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Checks this machine, the node on it, and the managers that it knows. It changes nothing and takes some seconds. */
@@ -198,7 +199,12 @@ public final class Doctor {
     private void managers(Place place, Access.Way way) throws IOException {
         List<Sight> sights = new ManagerProbe(way.client(), way.trust(), clock).look();
         for (Sight sight : sights) {
-            add(ManagerChecks.answers(sight));
+            boolean silent = sight.trouble() != null && sight.trouble().slug().equals("unreachable");
+            Optional<String> tunnel = silent
+                    ? HostProbe.tunnelTo(
+                            HostPort.parse(sight.at(), Settings.DEFAULT_PORT).host())
+                    : Optional.empty();
+            add(tunnel.map(link -> ManagerChecks.swallowed(sight, link)).orElseGet(() -> ManagerChecks.answers(sight)));
             if (sight.status() != null || sight.ahead() != null) {
                 add(ManagerChecks.clock(sight));
             }

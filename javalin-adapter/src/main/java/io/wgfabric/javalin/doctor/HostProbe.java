@@ -220,4 +220,16 @@ final class HostProbe {
             return null;
         }
     }
+
+    /** Returns the interface by which packets to a host leave, if that is a VPN's. */
+    static Optional<String> tunnelTo(String host) {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            // Nothing is sent: the kernel only chooses a route.
+            socket.connect(new InetSocketAddress(host, 9));
+            NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+            return link != null && link.isPointToPoint() ? Optional.of(link.getName()) : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
 }

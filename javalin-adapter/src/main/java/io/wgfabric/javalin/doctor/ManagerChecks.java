@@ -279,4 +279,12 @@ final class ManagerChecks {
             default -> failed("node", "the managers do not hear " + name, "start it: " + start);
         };
     }
+
+    /** Reports a manager that does not answer through the tunnel into which this host sends its packets. */
+    static Finding swallowed(Sight sight, String tunnel) {
+        return failed(
+                "manager",
+                "packets to " + sight.at() + " go into the tunnel " + tunnel + ", and none answers",
+                "let that VPN carry them, or leave the managers' addresses out of it");
+    }
 }

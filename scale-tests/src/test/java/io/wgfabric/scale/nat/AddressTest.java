@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The machines of one manager and two peers get other addresses: the old one is gone at once, and nobody is told. */
-class AddressTest extends LabTest {
+abstract class AddressTest extends LabTest {
     /** {@code -Daddress.rounds=20} makes the table of docs/NEIGHBOURS.md. */
     private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
 
@@ -26,10 +26,6 @@ class AddressTest extends LabTest {
     private final List<LabHost> hosts = List.of(manager.host(), host("a"), host("b"));
     private final boolean named;
     private int moves;
-
-    AddressTest() {
-        this(false);
-    }
 
     AddressTest(boolean named) {
         super(

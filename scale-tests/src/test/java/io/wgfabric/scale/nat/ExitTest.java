@@ -136,7 +136,7 @@ final class ExitTest extends LabTest {
         peer.resume();
         await("the new agent is heard", () -> is(peer, "online"));
         awaitClosed();
-        table.row("the exit node's cable is pulled", flow.stop());
+        flow.close();
         exit.heal();
         table.row("it is plugged in again", awaitOpen());
     }

@@ -99,7 +99,9 @@ final class NamesTest extends LabTest {
         FabricNode late = peer("late");
         finds(nodes.values(), "getent ahostsv4 late", late.v4());
         finds(asking(), "dig +short AAAA late.fabric.internal", late.v6());
-        late.overlay().forEach(address -> finds(asking(), "dig +short -x " + address, "late.fabric.internal."));
+        late.overlay()
+                .forEach(address ->
+                        finds(asking(), "dig +short -x " + address + " | grep internal", "late.fabric.internal."));
         fabric.ask("node", "rename", "late", "later");
         finds(asking(), "dig +short +tcp later.fabric.internal", late.v4());
         finds(nodes.values(), "getent ahostsv4 late", "");

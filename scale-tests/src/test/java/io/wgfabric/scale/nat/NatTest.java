@@ -26,6 +26,9 @@ final class NatTest extends LabTest {
     /** The longest outage in seconds: a dead way is noticed within 15 s; then the new one is told, and tried. */
     private static final int OUTAGE = 20;
 
+    /** The one story whose pair never meets. */
+    private static final String RELAYED = "both symmetric";
+
     private static final Duration STAYS = Duration.ofSeconds(20);
 
     private final List<Nat> nats = new ArrayList<>();
@@ -52,6 +55,7 @@ final class NatTest extends LabTest {
         Duration answered = second.awaitAnswer(one.v4());
         PingCount count = two.echo(one.v4()).during(event);
         table.row(story, answered, isDirect(), count);
+        assertEquals(!story.equals(RELAYED), isDirect(), "whether they are direct in the end");
         return count;
     }
 
@@ -97,9 +101,7 @@ final class NatTest extends LabTest {
     @Test
     void twoPeersBehindSymmetricNatsAreRelayedWithoutALoss() {
         Runnable stay = () -> assertFalse(Await.holds(STAYS, this::isDirect));
-        assertEquals(
-                0,
-                meet("both symmetric", site(DEPENDENT), site(DEPENDENT), stay).lost());
+        assertEquals(0, meet(RELAYED, site(DEPENDENT), site(DEPENDENT), stay).lost());
     }
 
     @Test
@@ -136,9 +138,10 @@ final class NatTest extends LabTest {
     void symmetricNatsOfIpv4DoNotMatterWhereThereIsIpv6() {
         LabHost one = site(DEPENDENT);
         LabHost other = site(DEPENDENT);
-        network.addAddress(one, Address.parse("2001:db8:1::1"));
-        network.addAddress(other, Address.parse("2001:db8:2::1"));
-        meet("symmetric, with IPv6", one, other, this::awaitDirect);
+        network.addAddress(one, Address.parse("2001:db8:1::" + sites));
+        network.addAddress(other, Address.parse("2001:db8:2::" + sites));
+        assertAtMost(
+                1, meet("symmetric, with IPv6", one, other, this::awaitDirect).longest());
     }
 
     @Test

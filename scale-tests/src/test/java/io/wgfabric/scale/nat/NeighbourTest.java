@@ -102,14 +102,10 @@ final class NeighbourTest extends LabTest {
 
         String doctor = doctor(host);
         long clear = inClear(host) - before;
-        table.row(
-                neighbour.title(),
-                direct.stop().longest(),
-                beyond.stop().longest(),
-                well ? "well" : "down",
-                clear,
-                doctor);
+        Duration silence = direct.stop().longest();
+        table.row(neighbour.title(), silence, beyond.stop().longest(), well ? "well" : "down", clear, doctor);
         assertEquals(0, clear);
+        assertAtMost(2, silence);
         assertTrue(well || (neighbour.closes() && doctor.contains("firewall")), doctor);
     }
 

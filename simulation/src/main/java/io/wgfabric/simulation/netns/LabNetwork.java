@@ -242,7 +242,8 @@ public final class LabNetwork extends Network {
         if (port.router() != wire && !address.isV4()) {
             route(port.router(), address);
             // From outside the address seems to be on the line (RFC 4389), so the router has to answer for it.
-            port.router().sh("echo 1 >/proc/sys/net/ipv6/conf/eth0/proxy_ndp; ip neigh add proxy $1 dev eth0", address);
+            port.router().sh("sysctl -w net.ipv6.conf.eth0.proxy_ndp=1 net.ipv6.neigh.eth0.proxy_delay=0");
+            port.router().sh("ip neigh add proxy $1 dev eth0", address);
         }
     }
 
