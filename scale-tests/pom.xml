@@ -174,6 +174,8 @@
       <id>bench</id>
       <properties>
         <bench>Commits</bench>
+        <!-- Options for the benchmark's own Java, which does not see those of Maven. -->
+        <bench.options/>
       </properties>
       <build>
         <plugins>
@@ -189,11 +191,7 @@
                 </goals>
                 <configuration>
                   <executable>java</executable>
-                  <arguments>
-                    <argument>-classpath</argument>
-                    <classpath/>
-                    <argument>io.wgfabric.scale.bench.${bench}</argument>
-                  </arguments>
+                  <commandlineArgs>${bench.options} -classpath %classpath io.wgfabric.scale.bench.${bench}</commandlineArgs>
                 </configuration>
               </execution>
             </executions>
