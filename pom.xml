@@ -422,6 +422,8 @@
           <trimStackTrace>false</trimStackTrace>
           <!-- Tests with several managers mostly wait. -->
           <forkCount>${fabric.test.forks}</forkCount>
+          <!-- The packages whose tests wait longest (server, wireguard, world) begin, and the others fill the time. -->
+          <runOrder>reversealphabetical</runOrder>
           <!-- C2 would compile for longer than the tests then run. -->
           <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
         </configuration>

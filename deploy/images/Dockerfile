@@ -8,6 +8,8 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends openjdk-17-jdk-headless binutils \
   && rm -rf /var/lib/apt/lists/*
+# The tools of the JDK run for seconds here, which is too short for its better compiler. No image gets this.
+ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 # A start of a manager with all commands, and one of an agent alone, show which classes are loaded then.
 FROM jdk AS classes

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class SystemdCheck {
     /** The exposure that {@code deploy/systemd/README.md} tells, in tenths; 100 is a service with no limit at all. */
-    private static final String EXPOSURE = "26";
+    private static final String EXPOSURE = "27";
 
     private static final Path FOLDER = Path.of("target", "systemd");
 

@@ -6,10 +6,15 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Trees;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the commands that start Java programs from this process's class path. Thread-safe. */
@@ -65,19 +70,42 @@ public final class Jvm {
         return main(options, FabricCommand.class);
     }
 
-    /** Makes an archive of classes as the launcher does, once; later programs start as soon as those of users. */
+    /**
+     * Makes an archive of classes as the launcher does, so that later programs start as soon as those of users. It stays
+     * in {@code target} until a jar changes, since it takes some ten seconds.
+     */
     public static synchronized void archiveClasses() {
         if (archive != null) {
             return;
         }
-        Path folder = Trees.temporary(Trees.TEMPORARY, "fabric-classes-");
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> Trees.delete(folder)));
+        Path kept = Path.of("target", "classes-%08x.jsa".formatted((JAVA + JARS).hashCode()))
+                .toAbsolutePath();
+        long made = kept.toFile().lastModified();
+        if (Stream.of(JARS.split(":", -1)).anyMatch(jar -> new File(jar).lastModified() > made)) {
+            dump(kept);
+        }
+        archive = kept;
+    }
+
+    private static void dump(Path file) {
+        Path folder = Trees.temporary(file.resolveSibling("archiving"), "classes-");
         Path list = folder.resolve("classes.list");
         Path made = folder.resolve("classes.jsa");
-        require(main(Shell.words(QUICK, "-XX:DumpLoadedClassList=" + list), Rehearsal.class));
-        require(Shell.words(
-                JAVA, "-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + made, "-cp", JARS));
-        archive = made;
+        try {
+            require(main(Shell.words(QUICK, "-XX:DumpLoadedClassList=" + list), Rehearsal.class));
+            require(Shell.words(
+                    JAVA,
+                    "-Xshare:dump",
+                    "-XX:SharedClassListFile=" + list,
+                    "-XX:SharedArchiveFile=" + made,
+                    "-cp",
+                    JARS));
+            Files.move(made, file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new LabException("no archive of classes could be kept: " + e.getMessage(), e);
+        } finally {
+            Trees.delete(folder);
+        }
     }
 
     private static void require(List<String> command) {
