@@ -63,7 +63,7 @@ final class Shop {
         return fabric.fabric().watch(view -> display.accept(view.nodes().size()));
     }
 
-    /** Who did what, with what outcome: the newest entries of the audit chain. */
+    /** Returns the newest entries of the audit chain: who did what, with what outcome. */
     List<String> journal() {
         return fabric.fabric().view().audit().stream()
                 .map(entry -> entry.number() + " " + entry.actor().id() + " " + entry.action() + " " + entry.outcome())

@@ -52,7 +52,7 @@ public final class ShopInMemory {
         return given;
     }
 
-    /** What a till sends; a real one makes its WireGuard keys itself and sends the public halves alone. */
+    /** Returns the request of a till; a real one makes its WireGuard keys itself and sends the public halves alone. */
     private static JoinRequest request(String token, String name) {
         return new JoinRequest(
                 new RequestId("join-" + name),

@@ -77,7 +77,7 @@ public final class Agent implements AutoCloseable {
     private final Signals signals = new Signals();
     private final Relocation relocation = new Relocation();
     private final HostRules host;
-    private final Routing routing;
+    private final HostRouting routing;
     private final LocalNetworks networks;
     private volatile @Nullable Sight sight;
     private volatile @Nullable MetricsFile metrics;
@@ -90,7 +90,7 @@ public final class Agent implements AutoCloseable {
         keys = store.keys();
         client = NodeClients.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
         host = new HostRules(store.host(), identity);
-        routing = new Routing(store);
+        routing = new HostRouting(store);
         networks = new LocalNetworks(identity.interfaceName());
         reconciling = new Thread(this::reconcileUntilClosed, "fabric-reconcile");
         reconciling.setDaemon(true);
@@ -323,8 +323,8 @@ public final class Agent implements AutoCloseable {
             }
             tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
             host.follow(current, self, networks.isHere());
-            Progress before = reporting.progress();
-            Progress after = before.after(current.edition(), plan, Vitals.of(current, chosen, actual, now), now);
+            Convergence before = reporting.progress();
+            Convergence after = before.after(current.edition(), plan, Vitals.of(current, chosen, actual, now), now);
             reporting.report(after, current.isRotating());
             if (plan.changes().isEmpty()) {
                 publishNextKey(self, actual);

@@ -183,7 +183,7 @@ final class DesiredNetworks {
                                 .filter(network -> network.length() > 0)
                                 .toList(),
                         elsewhere,
-                        self.api() == null ? Set.of() : Set.of(Routing.port(self.api())),
+                        self.api() == null ? Set.of() : Set.of(HostRouting.port(self.api())),
                         Set.of(Signals.PORT, NameServer.PORT)))
                 .orElse(null);
     }

@@ -88,7 +88,7 @@ public final class ExitChoice {
         Netmap netmap = LocalStatus.netmap(store, identity);
         Member self = netmap.member(identity.node())
                 .orElseThrow(() -> new IOException("this node is not in its own configuration"));
-        Routing routing = new Routing(store);
+        HostRouting routing = new HostRouting(store);
         LocalNetworks networks = new LocalNetworks(interfaceName);
         networks.look(netmap.pools());
         routing.resolve(netmap.managerApis());

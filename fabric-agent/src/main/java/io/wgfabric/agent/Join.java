@@ -116,7 +116,7 @@ public final class Join {
         if (plan.interfaceName() != null) {
             requireNoOverlap(token, attached, Tunnels.interfaceNames(plan.interfaceName()));
             Tunnels.requireRoom(plan.interfaceName());
-            Ports.requireFreeWireGuard(plan.mainPort(), plan.sparePort());
+            UdpPorts.requireFreeWireGuard(plan.mainPort(), plan.sparePort());
         }
         RequestId recorded = null;
         try {

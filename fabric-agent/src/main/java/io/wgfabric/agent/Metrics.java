@@ -15,7 +15,7 @@ final class Metrics {
     private final Reporting reporting;
     private final Supplier<WireGuardKeys> keys;
     private final Supplier<@Nullable ActualNetwork> interfaces;
-    private final Transfer transfer = new Transfer();
+    private final ByteCounts transfer = new ByteCounts();
     private PublicKey mainKey;
     private long rotations;
 
@@ -37,7 +37,7 @@ final class Metrics {
     }
 
     NodeMetrics gather() throws IOException {
-        Progress progress = reporting.progress();
+        Convergence progress = reporting.progress();
         boolean quarantined = hearing.isQuarantined();
         ActualNetwork actual = interfaces.get();
         return new NodeMetrics(
@@ -45,7 +45,7 @@ final class Metrics {
                 backend,
                 quarantined,
                 quarantined ? Vitals.NONE : progress.vitals(),
-                actual == null ? Transfer.Sum.NONE : transfer.look(actual),
+                actual == null ? ByteCounts.Sum.NONE : transfer.look(actual),
                 progress.applied(),
                 store.configuredAt().orElse(null),
                 reporting.heard(),

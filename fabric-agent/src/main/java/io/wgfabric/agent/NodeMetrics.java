@@ -24,7 +24,7 @@ record NodeMetrics(
         String backend,
         boolean quarantined,
         Vitals vitals,
-        Transfer.Sum carried,
+        ByteCounts.Sum carried,
         Edition applied,
         @Nullable Instant configured,
         @Nullable Instant heard,

@@ -79,14 +79,14 @@ final class Reporting {
     private final Hearing hearing;
     private final CertificateRenewal renewal;
     private final LocalNetworks networks;
-    private final Routing routing;
+    private final HostRouting routing;
     private final Supplier<WireGuardKeys> keys;
     private final ScheduledExecutorService talking;
     private final InstantSource clock;
     private final Instant begun;
 
     /** Written by the reconciling thread alone. */
-    private volatile Progress progress = Progress.NONE;
+    private volatile Convergence progress = Convergence.NONE;
 
     /**
      * The reason why this node lets in more than the access policy says; empty if it does not. Written by the
@@ -132,7 +132,7 @@ final class Reporting {
             Hearing hearing,
             CertificateRenewal renewal,
             LocalNetworks networks,
-            Routing routing,
+            HostRouting routing,
             Supplier<WireGuardKeys> keys,
             ScheduledExecutorService talking,
             InstantSource clock) {
@@ -154,7 +154,7 @@ final class Reporting {
         ScheduledFuture<?> unused = talking.scheduleWithFixedDelay(this::heartbeat, 0, period, TimeUnit.MILLISECONDS);
     }
 
-    Progress progress() {
+    Convergence progress() {
         return progress;
     }
 
@@ -167,7 +167,7 @@ final class Reporting {
      * Sets what the next heartbeat reports. If the interfaces have settled and a rotation waits for it, that is
      * reported at once.
      */
-    void report(Progress now, boolean rotating) {
+    void report(Convergence now, boolean rotating) {
         boolean news = rotating && progress.settled().isBefore(now.settled());
         progress = now;
         if (news) {
@@ -273,7 +273,7 @@ final class Reporting {
     }
 
     private Heartbeat beat() {
-        Progress now = progress;
+        Convergence now = progress;
         VerifiedNetmap have = hearing.verified();
         String why = open;
         return new Heartbeat(

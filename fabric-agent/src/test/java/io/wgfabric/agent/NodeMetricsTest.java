@@ -27,7 +27,7 @@ class NodeMetricsTest {
                 backend,
                 false,
                 vitals,
-                new Transfer.Sum(4_000_000_000L, 7),
+                new ByteCounts.Sum(4_000_000_000L, 7),
                 new Edition(2, new Revision(9)),
                 known ? NOW.minusSeconds(3600) : null,
                 known ? NOW.minusSeconds(2) : null,
@@ -114,7 +114,7 @@ class NodeMetricsTest {
 
     @Test
     void transferNeverFallsWhenNodesGo() {
-        Transfer transfer = new Transfer();
+        ByteCounts transfer = new ByteCounts();
 
         assertEquals(0, transfer.look(carried(Map.of(1, 1000L, 2, 50L))).received(), "an agent that starts again");
         assertEquals(7, transfer.look(carried(Map.of(1, 1002L, 2, 55L))).received());

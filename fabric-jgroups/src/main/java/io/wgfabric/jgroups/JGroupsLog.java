@@ -8,7 +8,7 @@ import io.wgfabric.core.log.LogMeter;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.net.Transport;
-import io.wgfabric.jgroups.raft.Settings;
+import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.Member;
 import io.wgfabric.jgroups.stack.SnapshotPolicy;
 import io.wgfabric.jgroups.stack.StateMachineReplica;
@@ -175,7 +175,7 @@ public final class JGroupsLog implements Log {
         private Predicate<InetAddress> sources = address -> true;
         private boolean plaintext;
         private boolean bootstrap;
-        private Settings settings = Settings.standard();
+        private RaftSettings settings = RaftSettings.standard();
         private long snapshotEntries = 20_000;
         private long snapshotBytes = 32L << 20;
         private long keepEntries = 2_000;

@@ -11,8 +11,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** The ports on which members of tests listen. */
 public final class Ports {
-    /** Test classes run in several processes at once: each takes every fourth port, beginning with its own number. */
-    private static final int FORKS = 4;
+    /** Test classes run in several processes at once: each takes every eighth port, beginning with its own number. */
+    private static final int FORKS = 8;
 
     private static final int FORK = Integer.getInteger("fabric.test.fork", 0) % FORKS;
     private static final int FIRST = 10_000;

@@ -6,7 +6,7 @@ import io.wgfabric.javalin.cli.FabricCommand;
 import io.wgfabric.javalin.server.AgentMesh;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.Replication;
+import io.wgfabric.javalin.server.LogOpener;
 import io.wgfabric.javalin.server.Settings;
 import io.wgfabric.simulation.machine.Trees;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class Rehearsal {
         Path data = folder.resolve("m1");
         Settings settings = settings(freePort(), freePort());
         Environment environment =
-                new Environment(Replication::jgroups, new AgentMesh(), InstantSource.system(), progress -> {});
+                new Environment(LogOpener::jgroups, new AgentMesh(), InstantSource.system(), progress -> {});
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));
         try (FabricServer server = FabricServer.init(data, settings, pools, environment)) {
             String name = server.self().name().text();

@@ -85,7 +85,7 @@ public final class Paths {
 
     /** The memory of a pair. */
     private static final class Pair {
-        private final Pulse pulse;
+        private final PathPulse pulse;
 
         /**
          * The time at which the direct path died, for a pair of which one end can be reached; null while it is not
@@ -107,7 +107,7 @@ public final class Paths {
         private Instant tried = Instant.MIN;
 
         Pair(Instant now) {
-            pulse = new Pulse(now);
+            pulse = new PathPulse(now);
             met = now;
         }
     }
@@ -553,11 +553,11 @@ public final class Paths {
             }
             boolean close = pair.pulse.isTalking(now) || pair.pulse.isDoubtful();
             if (close) {
-                pause = shorter(pause, longer(Pulse.LISTENING, LISTENING_EACH.multipliedBy(size)));
+                pause = shorter(pause, longer(PathPulse.LISTENING, LISTENING_EACH.multipliedBy(size)));
             }
             if (pair.pulse.isDoubted(size, now)) {
                 doubted.add(other);
-                pause = shorter(pause, close ? DOUBTING : Pulse.LISTENING);
+                pause = shorter(pause, close ? DOUBTING : PathPulse.LISTENING);
             }
         }
 

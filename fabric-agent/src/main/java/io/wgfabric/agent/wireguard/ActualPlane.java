@@ -31,7 +31,7 @@ public record ActualPlane(
         int listenPort,
         Set<Address> addresses,
         Map<PublicKey, ActualPeer> peers,
-        Map<Prefix, Route> routes) {
+        Map<Prefix, IpRoute> routes) {
 
     public ActualPlane {
         addresses = Collections.unmodifiableSet(new TreeSet<>(addresses));

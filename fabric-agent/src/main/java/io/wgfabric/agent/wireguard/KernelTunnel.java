@@ -16,9 +16,9 @@ public final class KernelTunnel extends LinkTunnel {
     private static final Path VERSION = Path.of("/sys/module/wireguard/version");
 
     private final Commands commands;
-    private final Links links;
+    private final IpLinks links;
 
-    KernelTunnel(InterfaceNames names, Set<PublicKey> ownKeys, Commands commands, Links links) {
+    KernelTunnel(InterfaceNames names, Set<PublicKey> ownKeys, Commands commands, IpLinks links) {
         super(names, commands, links, ownKeys);
         this.commands = commands;
         this.links = links;
@@ -27,13 +27,13 @@ public final class KernelTunnel extends LinkTunnel {
     @Override
     DeviceState device(String name) {
         Commands.Output output = commands.run("wg", "show", name, "dump");
-        Links.require(output, "interface " + name + " is no WireGuard interface");
+        IpLinks.require(output, "interface " + name + " is no WireGuard interface");
         return WgText.parse(output.bytes());
     }
 
     @Override
     void create(String name) {
-        Links.require(links.addWireGuard(name), "cannot make interface " + name);
+        IpLinks.require(links.addWireGuard(name), "cannot make interface " + name);
     }
 
     @Override
@@ -57,7 +57,7 @@ public final class KernelTunnel extends LinkTunnel {
         if (!output.ok() && output.error().contains("Address already in use")) {
             return false;
         }
-        Links.require(output, "interface " + name + " cannot listen on UDP port " + port);
+        IpLinks.require(output, "interface " + name + " cannot listen on UDP port " + port);
         return true;
     }
 
@@ -65,7 +65,8 @@ public final class KernelTunnel extends LinkTunnel {
     void reset(String name, Change.SetPrivateKey change) {
         byte[] config = WgText.reset(change);
         try {
-            Links.require(commands.run(List.of("wg", "setconf", name, STDIN), config), "cannot set the key of " + name);
+            IpLinks.require(
+                    commands.run(List.of("wg", "setconf", name, STDIN), config), "cannot set the key of " + name);
         } finally {
             Arrays.fill(config, (byte) 0);
         }
@@ -104,14 +105,14 @@ public final class KernelTunnel extends LinkTunnel {
             }
             if (!changed.isEmpty()) {
                 changed.addAll(0, List.of("wg", "set", name));
-                Links.require(commands.run(changed, new byte[0]), "cannot change peers of " + name);
+                IpLinks.require(commands.run(changed, new byte[0]), "cannot change peers of " + name);
                 changed.clear();
             }
         }
 
         private void run(List<String> command, byte[] input, String failed) {
             try {
-                Links.require(commands.run(command, input), failed);
+                IpLinks.require(commands.run(command, input), failed);
             } finally {
                 Arrays.fill(input, (byte) 0);
             }

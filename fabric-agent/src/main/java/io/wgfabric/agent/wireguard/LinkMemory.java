@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what {@link Links} last found of the interfaces, as long as {@link LinkWatch} has heard of no change. A
+ * Remembers what {@link IpLinks} last found of the interfaces, as long as {@link LinkWatch} has heard of no change. A
  * node looks at its interfaces many times a second while pairs move, and starting a program each time costs more than
  * all else that it does. Not thread-safe.
  */
@@ -17,23 +17,23 @@ final class LinkMemory {
     /** The number of looks from which on there is a watch: a command that looks once or twice has no use for one. */
     private static final int LOOKS_BEFORE_WATCHING = 3;
 
-    private final Links links;
+    private final IpLinks links;
     private final LinkWatch watch;
     private final List<String> names;
     private @Nullable Seen seen;
     private int looks;
 
     /** @param mark the mark of the watch before the look */
-    private record Seen(Map<String, Links.Sight> sights, long mark, long nanos) {}
+    private record Seen(Map<String, IpLinks.Sight> sights, long mark, long nanos) {}
 
-    LinkMemory(Links links, LinkWatch watch, List<String> names) {
+    LinkMemory(IpLinks links, LinkWatch watch, List<String> names) {
         this.links = links;
         this.watch = watch;
         this.names = List.copyOf(names);
     }
 
-    /** Returns the last result of {@link Links#look}, or a new one if the last may not be true any more. */
-    Map<String, Links.Sight> look() {
+    /** Returns the last result of {@link IpLinks#look}, or a new one if the last may not be true any more. */
+    Map<String, IpLinks.Sight> look() {
         looks = Math.min(looks + 1, LOOKS_BEFORE_WATCHING);
         long mark = looks < LOOKS_BEFORE_WATCHING ? LinkWatch.DEAF : watch.mark();
         long now = System.nanoTime();

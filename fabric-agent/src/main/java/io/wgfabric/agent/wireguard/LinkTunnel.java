@@ -33,7 +33,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
     private static final long UNHEARD_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final List<String> names;
-    private final Links links;
+    private final IpLinks links;
     private final LinkWatch watch;
     private final LinkMemory memory;
     private final RoutingRules rules;
@@ -47,7 +47,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
      * @param ownKeys the public keys of all private keys that this node ever configured: an interface with another one
      *     is not ours
      */
-    LinkTunnel(InterfaceNames names, Commands commands, Links links, Set<PublicKey> ownKeys) {
+    LinkTunnel(InterfaceNames names, Commands commands, IpLinks links, Set<PublicKey> ownKeys) {
         this.names = List.of(names.main(), names.spare());
         this.links = links;
         watch = new LinkWatch(commands, this.names);
@@ -89,13 +89,13 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
 
     @Override
     public final ActualNetwork read() {
-        Map<String, Links.Sight> seen = memory.look();
+        Map<String, IpLinks.Sight> seen = memory.look();
         String main = names.get(ActualNetwork.MAIN);
         String spare = names.get(ActualNetwork.SPARE);
         return new ActualNetwork(read(main, seen.get(main)), read(spare, seen.get(spare)));
     }
 
-    private ActualPlane read(String name, Links.@Nullable Sight seen) {
+    private ActualPlane read(String name, IpLinks.@Nullable Sight seen) {
         if (seen == null) {
             return ActualPlane.absent();
         }
@@ -111,7 +111,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
             throw e;
         }
         requireOwn(name, device);
-        Links.Link link = seen.link();
+        IpLinks.Link link = seen.link();
         return new ActualPlane(
                 true,
                 link.up(),
@@ -261,7 +261,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
             if (!output.ok() && output.error().contains("Address already in use")) {
                 throw portTaken(name, device(name).listenPort());
             }
-            Links.require(output, "cannot bring interface " + name + " up");
+            IpLinks.require(output, "cannot bring interface " + name + " up");
             awaitUp(name);
         }
 

@@ -89,17 +89,17 @@ public final class Reconciler {
      * removing it.
      */
     private static void putRoutes(DesiredNetwork desired, ActualNetwork actual, PairMoves moves, List<Change> changes) {
-        Map<Prefix, Route> wanted = poolRoutes(desired);
+        Map<Prefix, IpRoute> wanted = poolRoutes(desired);
         wanted.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {
                 changes.add(new Change.PutRoute(MAIN, prefix, route.source()));
             }
         });
-        Map<Prefix, Route> exceptions = actual.spare().routes();
+        Map<Prefix, IpRoute> exceptions = actual.spare().routes();
         for (Prefix prefix : moves.onSpare()) {
             Address source = desired.sourceFor(prefix);
             // A plane 1 that is given up is left alone but for what leaves it.
-            if (desired.spare() != null && !Objects.equals(new Route(prefix, source), exceptions.get(prefix))) {
+            if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source), exceptions.get(prefix))) {
                 changes.add(new Change.PutRoute(SPARE, prefix, source));
             }
         }
@@ -111,7 +111,7 @@ public final class Reconciler {
     }
 
     private static void removeRoutes(DesiredNetwork desired, ActualPlane main, List<Change> changes) {
-        Map<Prefix, Route> wanted = poolRoutes(desired);
+        Map<Prefix, IpRoute> wanted = poolRoutes(desired);
         for (Prefix prefix : main.routes().keySet()) {
             if (!wanted.containsKey(prefix)) {
                 changes.add(new Change.RemoveRoute(MAIN, prefix));
@@ -119,12 +119,12 @@ public final class Reconciler {
         }
     }
 
-    private static Map<Prefix, Route> poolRoutes(DesiredNetwork desired) {
-        Map<Prefix, Route> routes = new TreeMap<>();
+    private static Map<Prefix, IpRoute> poolRoutes(DesiredNetwork desired) {
+        Map<Prefix, IpRoute> routes = new TreeMap<>();
         for (Prefix pool : desired.pools()) {
             Address source = desired.sourceFor(pool);
             if (source != null) {
-                routes.put(pool, new Route(pool, source));
+                routes.put(pool, new IpRoute(pool, source));
             }
         }
         return routes;

@@ -204,7 +204,7 @@ final class RoutingRules {
                 Commands.Output output = run(v4, changes);
                 // Another process of this node may have done the same meanwhile.
                 if (!changes(ways, v4, shown(v4), made, interfaces).isEmpty()) {
-                    Links.require(output, "cannot change the rules of policy routing");
+                    IpLinks.require(output, "cannot change the rules of policy routing");
                     throw new TunnelException("the kernel does not keep the rules of policy routing as they were"
                             + " given: Linux 4.17 or newer is needed");
                 }
@@ -218,7 +218,7 @@ final class RoutingRules {
         List<String> questions = List.of("rule show", "route show table " + TABLE, "route show table " + EXIT_TABLE);
         Commands.Output output = run(v4, questions);
         if (!output.text().contains("lookup")) {
-            Links.require(output, "cannot look at the rules of policy routing");
+            IpLinks.require(output, "cannot look at the rules of policy routing");
         }
         return Shown.parse(output.text(), v4);
     }

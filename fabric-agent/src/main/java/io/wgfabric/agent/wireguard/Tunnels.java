@@ -64,13 +64,13 @@ public final class Tunnels {
         return new Means(
                 ip,
                 Commands.locate("wg") != null,
-                ip && hasKernel(InterfaceNames.of(interfaceName), new Links(new Commands(List.of()))),
+                ip && hasKernel(InterfaceNames.of(interfaceName), new IpLinks(new Commands(List.of()))),
                 implementation,
                 Commands.locate(implementation) != null,
                 Files.exists(TUN));
     }
 
-    private static boolean hasKernel(InterfaceNames names, Links links) {
+    private static boolean hasKernel(InterfaceNames names, IpLinks links) {
         try {
             return links.isKernelWireGuard(names.main()) || canMakeKernelLink(names, links);
         } catch (TunnelException e) {
@@ -102,7 +102,7 @@ public final class Tunnels {
         if (Commands.locate("ip") == null) {
             throw new TunnelException("'ip' is not installed: install the package iproute2");
         }
-        Links links = new Links(commands);
+        IpLinks links = new IpLinks(commands);
         Tunnel tunnel;
         if (choosesKernel(names, links)) {
             requireTool();
@@ -119,7 +119,7 @@ public final class Tunnels {
      * Whether to use the kernel's WireGuard. Interfaces that exist stay what they are; only for new ones the system is
      * tried.
      */
-    private static boolean choosesKernel(InterfaceNames names, Links links) {
+    private static boolean choosesKernel(InterfaceNames names, IpLinks links) {
         boolean kernel = canMakeKernelLink(names, links);
         for (String name : List.of(names.main(), names.spare())) {
             if (links.find(name) != null) {
@@ -133,7 +133,7 @@ public final class Tunnels {
      * Whether the kernel can make a WireGuard interface, found out by making one. Its name is of this node alone and
      * always the same: if a process is killed here, the next one removes the interface that it left.
      */
-    private static boolean canMakeKernelLink(InterfaceNames names, Links links) {
+    private static boolean canMakeKernelLink(InterfaceNames names, IpLinks links) {
         String probe = String.format(Locale.ROOT, "wgp%08x", names.main().hashCode());
         Commands.Output output = links.addWireGuard(probe);
         if (output.ok() || links.isKernelWireGuard(probe)) {

@@ -47,7 +47,7 @@ public final class UserspaceTunnel extends LinkTunnel {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Commands commands;
-    private final Links links;
+    private final IpLinks links;
     private final String implementation;
 
     /**
@@ -57,7 +57,7 @@ public final class UserspaceTunnel extends LinkTunnel {
     private final Map<String, PrivateKey> keys = new ConcurrentHashMap<>();
 
     UserspaceTunnel(
-            InterfaceNames names, Set<PublicKey> ownKeys, Commands commands, Links links, String implementation) {
+            InterfaceNames names, Set<PublicKey> ownKeys, Commands commands, IpLinks links, String implementation) {
         super(names, commands, links, ownKeys);
         this.commands = commands;
         this.links = links;

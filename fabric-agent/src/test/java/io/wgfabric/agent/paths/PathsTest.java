@@ -245,9 +245,9 @@ class PathsTest {
     @Test
     void aDirectWayThatFellSilentIsLeftAndItsSessionForgotten() {
         End end = met();
-        pass(Pulse.SILENCE);
+        pass(PathPulse.SILENCE);
         direct(end.to(right));
-        end.echoes.put(right.id(), new Echo(Pulse.LOST, null));
+        end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
         assertNull(attempt(end.to(right)), "the entry goes, and its session with it");
         end.peers.remove(right.keys().main());
         Member moved = with(right, nat("198.51.100.5:6006", true), null);
@@ -261,9 +261,9 @@ class PathsTest {
     @Test
     void aDirectWayOverWhichSomethingComesIsNotSilentWhateverEchoesSay() {
         End end = met();
-        end.echoes.put(right.id(), new Echo(Pulse.LOST, null));
-        pass(Pulse.SILENCE);
-        end.session(right, now.minus(Pulse.SILENCE), 101);
+        end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
+        pass(PathPulse.SILENCE);
+        end.session(right, now.minus(PathPulse.SILENCE), 101);
         direct(end.to(right));
     }
 
@@ -361,8 +361,8 @@ class PathsTest {
         NodeId first = via(end.to(right));
         assertTrue(end.paths.watched().contains(first));
         Member relay = first.equals(hubA.id()) ? hubA : hubB;
-        pass(Pulse.SILENCE);
-        end.echoes.put(first, new Echo(Pulse.LOST, null));
+        pass(PathPulse.SILENCE);
+        end.echoes.put(first, new Echo(PathPulse.LOST, null));
         NodeId second = via(end.to(right));
         assertFalse(second.equals(first));
         end.session(relay, now, now.toEpochMilli());
@@ -495,8 +495,8 @@ class PathsTest {
         spoke.hubsAnswer();
         assertTrue(spoke.spokeTo(hubB, members) instanceof Path.Direct);
         assertEquals(new Path.Relayed(hubA.id(), null), spoke.spokeTo(open, members));
-        spoke.echoes.put(hubA.id(), new Echo(Pulse.LOST, null));
-        pass(Pulse.SILENCE);
+        spoke.echoes.put(hubA.id(), new Echo(PathPulse.LOST, null));
+        pass(PathPulse.SILENCE);
         assertEquals(new Path.Relayed(hubB.id(), null), spoke.spokeTo(open, members));
         assertNull(new End(left).spokeTo(open, List.of(open, left)), "without a hub there is no way");
     }

@@ -135,15 +135,15 @@ class RoutingRulesTest {
 
     @Test
     void aRouteIsOursInTheTablesOfOursAlone() {
-        Route exit = Links.parseRoute("default table 5182 scope link src 10.9.0.1 metric 1000");
-        assertEquals(new Route(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1")), exit);
+        IpRoute exit = IpLinks.parseRoute("default table 5182 scope link src 10.9.0.1 metric 1000");
+        assertEquals(new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1")), exit);
         assertEquals(
                 Prefix.parse("::/0"),
-                Objects.requireNonNull(Links.parseRoute("default table 5182 src fd00::1 metric 500 pref medium"))
+                Objects.requireNonNull(IpLinks.parseRoute("default table 5182 src fd00::1 metric 500 pref medium"))
                         .destination());
         assertEquals(
-                new Route(Prefix.parse("10.1.0.0/16"), null),
-                Links.parseRoute("10.1.0.0/16 table 5181 scope link metric 1000"));
+                new IpRoute(Prefix.parse("10.1.0.0/16"), null),
+                IpLinks.parseRoute("10.1.0.0/16 table 5181 scope link metric 1000"));
         for (String other : List.of(
                 "default scope link metric 1000",
                 "default table 51820 scope link",
@@ -151,7 +151,7 @@ class RoutingRulesTest {
                 "local 10.9.0.1 table local proto kernel scope host src 10.9.0.1",
                 "multicast ff00::/8 table local proto kernel metric 256 pref medium",
                 "fe80::/64 proto kernel metric 256 pref medium")) {
-            assertNull(Links.parseRoute(other), other);
+            assertNull(IpLinks.parseRoute(other), other);
         }
     }
 

@@ -30,7 +30,7 @@ public final class SimulatedTunnel implements Tunnel, Change.LinkVisitor, Change
         int port;
         final Set<Address> addresses = new TreeSet<>();
         final Map<PublicKey, ActualPeer> peers = new TreeMap<>();
-        final Map<Prefix, Route> routes = new TreeMap<>();
+        final Map<Prefix, IpRoute> routes = new TreeMap<>();
     }
 
     public SimulatedTunnel() {
@@ -80,7 +80,7 @@ public final class SimulatedTunnel implements Tunnel, Change.LinkVisitor, Change
             } else if (change instanceof Change.PutRoute put) {
                 require(at(put).up, put);
                 require(put.source() == null || at(put).addresses.contains(put.source()), put);
-                at(put).routes.put(put.destination(), new Route(put.destination(), put.source()));
+                at(put).routes.put(put.destination(), new IpRoute(put.destination(), put.source()));
             } else if (change instanceof Change.RemoveRoute remove) {
                 require(at(remove).routes.remove(remove.destination()) != null, remove);
             }

@@ -101,7 +101,7 @@ class StartedProgramsTest {
         ActualNetwork after = node.tunnel().read();
         assertEquals(before.main().routes(), after.main().routes());
         assertEquals(Set.of(one, other), after.spare().routes().keySet());
-        assertEquals(new Route(other, node.v6), after.spare().routes().get(other));
+        assertEquals(new IpRoute(other, node.v6), after.spare().routes().get(other));
     }
 
     /** A route to exit nodes is of either family, which the program does not tell when asked for both at once. */
@@ -119,19 +119,19 @@ class StartedProgramsTest {
                 ff00::/8 table local proto kernel metric 256 pref medium
                 9: wgf1@if8: <POINTOPOINT,NOARP> mtu 1400 qdisc noop state DOWN group default
                 """;
-        var seen = Links.parse(text);
+        var seen = IpLinks.parse(text);
         assertEquals(Set.of("wgf0", "wgf1"), seen.keySet());
         assertEquals(
-                new Links.Sight(
-                        new Links.Link(true, 1420, Set.of(Address.parse("100.64.0.1"))),
+                new IpLinks.Sight(
+                        new IpLinks.Link(true, 1420, Set.of(Address.parse("100.64.0.1"))),
                         Map.of(
                                 Prefix.parse("0.0.0.0/0"),
-                                new Route(Prefix.parse("0.0.0.0/0"), Address.parse("100.64.0.1")),
+                                new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("100.64.0.1")),
                                 Prefix.parse("100.64.0.0/16"),
-                                new Route(Prefix.parse("100.64.0.0/16"), Address.parse("100.64.0.1")),
+                                new IpRoute(Prefix.parse("100.64.0.0/16"), Address.parse("100.64.0.1")),
                                 Prefix.parse("::/0"),
-                                new Route(Prefix.parse("::/0"), Address.parse("fd77:1::1")))),
+                                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1")))),
                 seen.get("wgf0"));
-        assertEquals(new Links.Sight(new Links.Link(false, 1400, Set.of()), Map.of()), seen.get("wgf1"));
+        assertEquals(new IpLinks.Sight(new IpLinks.Link(false, 1400, Set.of()), Map.of()), seen.get("wgf1"));
     }
 }

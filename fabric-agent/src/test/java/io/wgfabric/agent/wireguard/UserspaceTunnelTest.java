@@ -108,7 +108,7 @@ class UserspaceTunnelTest {
                 new InterfaceNames("wgfends0", "wgfends1"),
                 Set.of(),
                 commands,
-                new Links(commands),
+                new IpLinks(commands),
                 program.toString());
         TunnelException ended = assertThrows(TunnelException.class, () -> tunnel.create("wgfends0"));
         String line = String.valueOf(ended.getMessage());

@@ -33,9 +33,9 @@ public final class Effects {
     public record Install(SnapshotMeta meta, byte[] data, boolean keepsLog) {}
 
     /** A command that was not appended and never will be by this event. */
-    public record Refused(Event.Propose propose, Refusal reason) {}
+    public record Refused(RaftEvent.Propose propose, Refusal reason) {}
 
-    /** The answer to a {@link Event.Change} or {@link Event.Read}. */
+    /** The answer to a {@link RaftEvent.Change} or {@link RaftEvent.Read}. */
     public record Answer(Object token, @Nullable Refusal refusal, long index) {}
 
     /** The reason of a refusal. The code is on the wire and never changes. */

@@ -48,7 +48,7 @@ final class Leading {
         return core.role == Role.LEADER && core.commit >= noopIndex;
     }
 
-    void propose(Event.Propose propose) {
+    void propose(RaftEvent.Propose propose) {
         if (core.role != Role.LEADER || propose.term() != core.term) {
             core.refuse(propose, Refusal.NOT_LEADER);
             return;

@@ -55,7 +55,7 @@ final class Membership {
                 && core.now - peer.contact <= core.elections.timeout();
     }
 
-    void change(Event.Change change) {
+    void change(RaftEvent.Change change) {
         if (core.role != Role.LEADER) {
             core.answer(change.token(), Refusal.NOT_LEADER, 0);
             return;
@@ -78,7 +78,7 @@ final class Membership {
         pending.add(new Pending(change.token(), entry.index()));
     }
 
-    private @Nullable Refusal refusal(Event.Change change, Configuration configuration) {
+    private @Nullable Refusal refusal(RaftEvent.Change change, Configuration configuration) {
         if (!core.leading.isEstablished()
                 || core.configurationIndex() > core.commit
                 || core.leading.transfer.isRunning()) {

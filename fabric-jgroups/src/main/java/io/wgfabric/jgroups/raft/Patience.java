@@ -14,7 +14,7 @@ final class Patience {
     private long neededBefore;
     private long since;
 
-    Patience(Settings settings) {
+    Patience(RaftSettings settings) {
         shortest = settings.electionMillis();
         longest = shortest << settings.electionDoublings();
     }

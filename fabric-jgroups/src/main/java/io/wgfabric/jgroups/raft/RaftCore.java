@@ -38,12 +38,12 @@ public final class RaftCore {
     static final long NO_ROUND = 0;
 
     final String self;
-    final Settings settings;
+    final RaftSettings settings;
     final EntryLog log;
     final Probation probation;
     final Elections elections;
     final Leading leading;
-    final Following following;
+    final FollowerRole following;
 
     /** Configurations by the index of their entry, the snapshot's (or none) first; the last one is in force. */
     final TreeMap<Long, Configuration> configurations = new TreeMap<>();
@@ -80,7 +80,7 @@ public final class RaftCore {
     private @Nullable String writtenVote;
     private boolean writtenProbation;
 
-    public RaftCore(String self, Settings settings, Jitter jitter, Restored disk) {
+    public RaftCore(String self, RaftSettings settings, Jitter jitter, Restored disk) {
         this.self = self;
         this.settings = settings;
         this.log = new EntryLog(disk.baseIndex(), disk.baseTerm(), disk.entries());
@@ -110,7 +110,7 @@ public final class RaftCore {
         this.writtenProbation = disk.probation();
         this.elections = new Elections(this, jitter);
         this.leading = new Leading(this);
-        this.following = new Following(this);
+        this.following = new FollowerRole(this);
     }
 
     /**
@@ -118,11 +118,11 @@ public final class RaftCore {
      *
      * @param nowMillis a monotonic time
      */
-    public Effects step(long nowMillis, List<Event> events) {
+    public Effects step(long nowMillis, List<RaftEvent> events) {
         pass(nowMillis);
         out = new Effects();
         elections.arm();
-        for (Event event : events) {
+        for (RaftEvent event : events) {
             dispatch(event);
         }
         elections.tick();
@@ -151,31 +151,31 @@ public final class RaftCore {
         return Math.max(1, Math.min(due - now, settings.heartbeatMillis()));
     }
 
-    private void dispatch(Event event) {
-        if (event instanceof Event.Received received) {
+    private void dispatch(RaftEvent event) {
+        if (event instanceof RaftEvent.Received received) {
             receive(received.from(), received.message());
-        } else if (event instanceof Event.Propose propose) {
+        } else if (event instanceof RaftEvent.Propose propose) {
             // This member does not remember what an earlier run of it led: the command may be in the log, and after a
             // refusal it would be proposed again.
             if (propose.term() > startTerm && !writtenProbation) {
                 leading.propose(propose);
             }
-        } else if (event instanceof Event.Persisted done) {
+        } else if (event instanceof RaftEvent.Persisted done) {
             // A truncation in between has lowered the last index; what was written then does not count.
             persisted = Math.max(persisted, Math.min(done.index(), handed));
-        } else if (event instanceof Event.Read read) {
+        } else if (event instanceof RaftEvent.Read read) {
             leading.reads.ask(read);
-        } else if (event instanceof Event.Change change) {
+        } else if (event instanceof RaftEvent.Change change) {
             leading.membership.change(change);
-        } else if (event instanceof Event.Transfer transfer) {
+        } else if (event instanceof RaftEvent.Transfer transfer) {
             leading.transfer.begin(transfer.target());
-        } else if (event instanceof Event.Connected hint) {
+        } else if (event instanceof RaftEvent.Connected hint) {
             TreeSet<String> back = new TreeSet<>(hint.members());
             back.removeAll(connected);
             connected = new TreeSet<>(hint.members());
             leading.replication.syncPeers();
             leading.replication.resend(back);
-        } else if (event instanceof Event.SnapshotTaken taken) {
+        } else if (event instanceof RaftEvent.SnapshotTaken taken) {
             snapshotTaken(taken);
         } else {
             throw new IllegalArgumentException("unknown event " + event);
@@ -325,7 +325,7 @@ public final class RaftCore {
         out.install(new Effects.Install(meta, data, keepsLog));
     }
 
-    private void snapshotTaken(Event.SnapshotTaken taken) {
+    private void snapshotTaken(RaftEvent.SnapshotTaken taken) {
         if (taken.meta().index() <= snapshot.index()) {
             return;
         }
@@ -343,7 +343,7 @@ public final class RaftCore {
         }
     }
 
-    void refuse(Event.Propose propose, Refusal reason) {
+    void refuse(RaftEvent.Propose propose, Refusal reason) {
         out.refused().add(new Effects.Refused(propose, reason));
     }
 

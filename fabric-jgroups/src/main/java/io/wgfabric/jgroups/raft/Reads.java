@@ -12,10 +12,10 @@ import java.util.SortedSet;
  * that a majority has confirmed after the read arrived. All reads of a step share one round of heartbeats.
  */
 final class Reads {
-    private record Pending(Event.Read read, long round, long index) {}
+    private record Pending(RaftEvent.Read read, long round, long index) {}
 
     private final RaftCore core;
-    private final List<Event.Read> waiting = new ArrayList<>();
+    private final List<RaftEvent.Read> waiting = new ArrayList<>();
     private final List<Pending> pending = new ArrayList<>();
     private long round;
 
@@ -33,7 +33,7 @@ final class Reads {
         return ++round;
     }
 
-    void ask(Event.Read read) {
+    void ask(RaftEvent.Read read) {
         if (core.role == Role.LEADER) {
             waiting.add(read);
         } else {
@@ -46,7 +46,7 @@ final class Reads {
             return;
         }
         round++;
-        for (Event.Read read : waiting) {
+        for (RaftEvent.Read read : waiting) {
             pending.add(new Pending(read, round, core.commit));
         }
         waiting.clear();

@@ -3,7 +3,7 @@ package io.wgfabric.jgroups.stack;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import java.io.IOException;
@@ -222,7 +222,7 @@ public final class Applier implements Runnable {
         try {
             SnapshotFiles.Stored stored = files.write(meta, state.get());
             if (stored.meta().equals(meta)) {
-                mailbox.put(new Event.SnapshotTaken(meta, stored.size(), meta.index() - policy.keepEntries()));
+                mailbox.put(new RaftEvent.SnapshotTaken(meta, stored.size(), meta.index() - policy.keepEntries()));
             }
             complete(done);
             tasks.add(this::written);

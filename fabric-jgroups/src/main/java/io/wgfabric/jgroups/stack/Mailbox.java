@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -18,7 +18,7 @@ public final class Mailbox {
     private static final int CAPACITY = 1 << 15;
     private static final int BATCH = 1024;
 
-    private final BlockingQueue<Event> queue;
+    private final BlockingQueue<RaftEvent> queue;
     private final int roomForMessages;
     private volatile BooleanSupplier behind = () -> false;
 
@@ -37,33 +37,33 @@ public final class Mailbox {
     }
 
     /** Adds an event. Returns false when the queue is full; the event is dropped then. */
-    public boolean offer(Event event) {
-        boolean command = event instanceof Event.Propose;
+    public boolean offer(RaftEvent event) {
+        boolean command = event instanceof RaftEvent.Propose;
         if ((command || carriesEntries(event)) && behind.getAsBoolean()) {
             return false;
         }
         return !(command && queue.remainingCapacity() < roomForMessages) && queue.offer(event);
     }
 
-    private static boolean carriesEntries(Event event) {
-        return event instanceof Event.Received received
+    private static boolean carriesEntries(RaftEvent event) {
+        return event instanceof RaftEvent.Received received
                 && received.message() instanceof Message.AppendRequest request
                 && !request.entries().isEmpty();
     }
 
     /** Adds an event, and waits for room if there is none. */
-    void put(Event event) throws InterruptedException {
+    void put(RaftEvent event) throws InterruptedException {
         queue.put(event);
     }
 
     /** Takes the events that are there, up to a limit, and does not wait. */
-    public void drainTo(List<Event> into) {
+    public void drainTo(List<RaftEvent> into) {
         queue.drainTo(into, BATCH);
     }
 
     /** Waits for an event, and takes all that are there, up to a limit. */
-    void take(List<Event> into, long millis) throws InterruptedException {
-        @Nullable Event first = queue.poll(millis, TimeUnit.MILLISECONDS);
+    void take(List<RaftEvent> into, long millis) throws InterruptedException {
+        @Nullable RaftEvent first = queue.poll(millis, TimeUnit.MILLISECONDS);
         if (first != null) {
             into.add(first);
             queue.drainTo(into, BATCH - 1);

@@ -11,9 +11,9 @@ import io.wgfabric.jgroups.net.Gate;
 import io.wgfabric.jgroups.net.Kind;
 import io.wgfabric.jgroups.net.Transport;
 import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.raft.Settings;
+import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -56,7 +56,7 @@ public final class Member implements Connections.Receiver {
     private final String self;
     private final Path directory;
     private final boolean bootstrap;
-    private final Settings settings;
+    private final RaftSettings settings;
     private final SnapshotPolicy policy;
 
     private final Mailbox mailbox = new Mailbox();
@@ -90,7 +90,7 @@ public final class Member implements Connections.Receiver {
             Path directory,
             boolean bootstrap,
             Transport transport,
-            Settings settings,
+            RaftSettings settings,
             SnapshotPolicy policy,
             int maxPending,
             Predicate<String> admits) {
@@ -279,7 +279,7 @@ public final class Member implements Connections.Receiver {
         if (asks ? !gate.asks(from) : !gate.replicates(from)) {
             gate.refused(from, "it is no manager that the state knows");
         } else if (frame instanceof Frame.Consensus consensus) {
-            mailbox.offer(new Event.Received(from, consensus.message()));
+            mailbox.offer(new RaftEvent.Received(from, consensus.message()));
         } else if (frame instanceof Frame.Datagram datagram) {
             BiConsumer<String, byte[]> listener = datagrams;
             if (listener != null) {
@@ -328,7 +328,7 @@ public final class Member implements Connections.Receiver {
     private void tellConnected() {
         if (untold) {
             untold = false;
-            untold |= !mailbox.offer(new Event.Connected(connections.connected()));
+            untold |= !mailbox.offer(new RaftEvent.Connected(connections.connected()));
         }
     }
 
@@ -512,7 +512,7 @@ public final class Member implements Connections.Receiver {
                 && raftLoop.published().configuration().voters().size() > 1
                 && System.nanoTime() < end) {
             if (!asked) {
-                asked = mailbox.offer(new Event.Transfer(null));
+                asked = mailbox.offer(new RaftEvent.Transfer(null));
             }
             LockSupport.parkNanos(2_000_000);
         }

@@ -4,7 +4,7 @@ import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Effects.Refusal;
-import io.wgfabric.jgroups.raft.Event;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +28,7 @@ final class Questions {
 
     private final String self;
     private final int limit;
-    private final Network network;
+    private final FrameSender network;
     private final Mailbox mailbox;
     private final Executor answers;
     private final LongSupplier nanos;
@@ -42,7 +42,7 @@ final class Questions {
             String self,
             long first,
             int limit,
-            Network network,
+            FrameSender network,
             Mailbox mailbox,
             Executor answers,
             LongSupplier nanos) {
@@ -88,10 +88,10 @@ final class Questions {
     /** Puts the question of a member, or of this one, to this one's core; returns false if there is no room. */
     boolean asked(String from, Frame.Ask ask) {
         Asker token = new Asker(from, ask.request());
-        Event event = switch (ask.kind()) {
-            case READ -> new Event.Read(from, token);
-            case ADD_VOTER -> new Event.Change(ask.member(), true, token);
-            case REMOVE_VOTER -> new Event.Change(ask.member(), false, token);
+        RaftEvent event = switch (ask.kind()) {
+            case READ -> new RaftEvent.Read(from, token);
+            case ADD_VOTER -> new RaftEvent.Change(ask.member(), true, token);
+            case REMOVE_VOTER -> new RaftEvent.Change(ask.member(), false, token);
         };
         return mailbox.offer(event);
     }
@@ -102,7 +102,7 @@ final class Questions {
             return;
         }
         if (answer.refusal() == Refusal.IS_LEADER) {
-            mailbox.offer(new Event.Transfer(null)); // hand over; the new leader removes this member
+            mailbox.offer(new RaftEvent.Transfer(null)); // hand over; the new leader removes this member
         }
         Frame.Told told = new Frame.Told(asker.request(), answer.refusal(), answer.index());
         if (asker.member().equals(self)) {

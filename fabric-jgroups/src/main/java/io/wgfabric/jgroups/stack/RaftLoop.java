@@ -4,9 +4,9 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.Message;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -58,7 +58,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     private final WriteAheadLog wal;
     private final EffectRunner runner;
     private final Mailbox mailbox;
-    private final Network network;
+    private final FrameSender network;
     private final Requests requests;
     private final Applier applier;
     private final Runnable changed;
@@ -72,7 +72,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
             RaftCore core,
             WriteAheadLog wal,
             Mailbox mailbox,
-            Network network,
+            FrameSender network,
             Requests requests,
             Applier applier,
             Runnable changed,
@@ -105,7 +105,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     @Override
     public void run() {
         try {
-            List<Event> batch = new ArrayList<>();
+            List<RaftEvent> batch = new ArrayList<>();
             while (!stopped) {
                 batch.clear();
                 mailbox.take(batch, core.restMillis());
@@ -120,13 +120,13 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         }
     }
 
-    private void step(List<Event> batch) throws IOException {
+    private void step(List<RaftEvent> batch) throws IOException {
         long written = carryOut(core.step(now(), batch));
         while (written > 0) {
-            written = carryOut(core.step(now(), List.of(new Event.Persisted(written))));
+            written = carryOut(core.step(now(), List.of(new RaftEvent.Persisted(written))));
         }
-        for (Event event : batch) {
-            if (event instanceof Event.SnapshotTaken) {
+        for (RaftEvent event : batch) {
+            if (event instanceof RaftEvent.SnapshotTaken) {
                 wal.compactTo(core.baseIndex());
             }
         }
@@ -139,7 +139,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         effects.committed().clear();
         long written = carryOut(effects);
         if (written > 0) {
-            mailbox.offer(new Event.Persisted(written));
+            mailbox.offer(new RaftEvent.Persisted(written));
         }
     }
 

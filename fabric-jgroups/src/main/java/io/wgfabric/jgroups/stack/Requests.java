@@ -4,7 +4,7 @@ import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import java.time.Duration;
 import java.util.Map;
@@ -75,7 +75,7 @@ public final class Requests {
     private final String self;
     private final long origin;
     private final int limit;
-    private final Network network;
+    private final FrameSender network;
     private final Mailbox mailbox;
     private final Executor answers;
     private final LongSupplier nanoClock;
@@ -84,7 +84,7 @@ public final class Requests {
     private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
     private final Questions questions;
-    private final Arrivals arrivals = new Arrivals();
+    private final SeenCommands arrivals = new SeenCommands();
     private volatile Leadership leadership = new Leadership(0, null);
     /** The time since which no leader is known here; null while one is, and before the first tick. */
     private volatile @Nullable Long withoutLeaderSince;
@@ -105,7 +105,7 @@ public final class Requests {
             String self,
             long origin,
             int limit,
-            Network network,
+            FrameSender network,
             Mailbox mailbox,
             Executor answers,
             LongSupplier nanoClock,
@@ -163,7 +163,7 @@ public final class Requests {
             one.attempt = one.attempt == 0 ? request << ATTEMPT_BITS : one.attempt + 1;
             one.sentNanos = nanoClock.getAsLong();
             if (leader.equals(self)) {
-                sent = mailbox.offer(new Event.Propose(now.term(), self, origin, one.attempt, one.command));
+                sent = mailbox.offer(new RaftEvent.Propose(now.term(), self, origin, one.attempt, one.command));
             } else {
                 sent = network.send(leader, new Frame.Forward(now.term(), origin, one.attempt, one.command));
             }
@@ -225,20 +225,20 @@ public final class Requests {
     }
 
     private void forwarded(String from, Frame.Forward forward) {
-        Arrivals.Verdict verdict = arrivals.came(forward.origin(), forward.request());
-        if (verdict == Arrivals.Verdict.DROP) {
+        SeenCommands.Verdict verdict = arrivals.came(forward.origin(), forward.request());
+        if (verdict == SeenCommands.Verdict.DROP) {
             return;
         }
-        Event.Propose propose =
-                new Event.Propose(forward.term(), from, forward.origin(), forward.request(), forward.command());
-        if (verdict == Arrivals.Verdict.REFUSE_AGAIN || !mailbox.offer(propose)) {
+        RaftEvent.Propose propose =
+                new RaftEvent.Propose(forward.term(), from, forward.origin(), forward.request(), forward.command());
+        if (verdict == SeenCommands.Verdict.REFUSE_AGAIN || !mailbox.offer(propose)) {
             refuse(propose);
         }
     }
 
     /** Handles the refusal of a command by the core. */
     public void refused(Effects.Refused refused) {
-        Event.Propose propose = refused.propose();
+        RaftEvent.Propose propose = refused.propose();
         if (propose.from().equals(self)) {
             refused(propose.term(), propose.request());
         } else {
@@ -246,7 +246,7 @@ public final class Requests {
         }
     }
 
-    private void refuse(Event.Propose propose) {
+    private void refuse(RaftEvent.Propose propose) {
         arrivals.refused(propose.origin(), propose.request());
         network.send(propose.from(), new Frame.Refused(propose.term(), propose.request()));
     }

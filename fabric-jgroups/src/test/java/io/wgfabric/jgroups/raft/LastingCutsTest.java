@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  * decides again within a few timeouts, and then one leader stays.
  */
 class LastingCutsTest {
-    private static final Settings SETTINGS = Settings.standard();
+    private static final RaftSettings SETTINGS = RaftSettings.standard();
     /**
      * The longest time without a decision: a leader without answers notices after two timeouts, the others after up to
      * two, and then they elect.

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** A voter comes back under its id without its data: see {@link Probation}. */
 class LostDiskTest {
-    private static final Settings SETTINGS = Settings.standard().withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.standard().withFixedTiming(300, 60);
     private static final Configuration ABC = Configuration.of(List.of("a", "b", "c"));
     private static final Entry FOUNDING = Entry.configuration(1, 1, ABC);
     private static final Entry NOOP = Entry.noop(2, 2);
@@ -29,7 +29,7 @@ class LostDiskTest {
     private long now;
 
     private Effects receive(String from, Message message) {
-        return empty.step(now, List.of(new Event.Received(from, message)));
+        return empty.step(now, List.of(new RaftEvent.Received(from, message)));
     }
 
     private static List<Message> to(String member, Effects effects) {
@@ -53,7 +53,7 @@ class LostDiskTest {
     @Test
     void itGivesNoVote_andDoesNotCampaign_beforeItsEntryIsCommittedAndOnDisk() {
         catchUp();
-        empty.step(now, List.of(new Event.Persisted(3)));
+        empty.step(now, List.of(new RaftEvent.Persisted(3)));
         now += 10 * SETTINGS.electionMillis();
         assertTrue(empty.step(now, List.of()).messages().isEmpty());
         // The log of c is as up to date as this member's, but c may lack what this member's former run helped to
@@ -64,7 +64,7 @@ class LostDiskTest {
         Entry own = new Entry(4, 4, Entry.Kind.NOOP, 7, 0, new byte[0]);
         Effects effects = receive("b", new AppendRequest(4, 0, 3, 2, 4, List.of(own)));
         assertNull(hardStateOff(effects), "it is not on disk");
-        effects = empty.step(now, List.of(new Event.Persisted(4)));
+        effects = empty.step(now, List.of(new RaftEvent.Persisted(4)));
         assertEquals(new Effects.HardState(4, null, false), effects.hardState());
         now += 10 * SETTINGS.electionMillis();
         empty.step(now, List.of());
@@ -75,18 +75,18 @@ class LostDiskTest {
     @Test
     void commandOfATermThatItsFormerRunMayHaveLed_isNotRefused() {
         catchUp();
-        Event.Propose old = new Event.Propose(2, "c", 1, 1, new byte[] {1});
+        RaftEvent.Propose old = new RaftEvent.Propose(2, "c", 1, 1, new byte[] {1});
         assertTrue(empty.step(now, List.of(old)).refused().isEmpty());
         Entry own = new Entry(4, 2, Entry.Kind.NOOP, 7, 0, new byte[0]);
         receive("b", new AppendRequest(2, 0, 3, 2, 4, List.of(own)));
-        empty.step(now, List.of(new Event.Persisted(4)));
+        empty.step(now, List.of(new RaftEvent.Persisted(4)));
         assertFalse(empty.probation.isOn());
         assertTrue(empty.step(now, List.of(old)).refused().isEmpty());
     }
 
     @Test
     void leaderThatNeedsItForAMajority_makesWayForOneThatDoesNot() {
-        Mesh mesh = new Mesh(5, Settings.standard(), 1, 7);
+        Mesh mesh = new Mesh(5, RaftSettings.standard(), 1, 7);
         mesh.run(2_000);
         String leader = mesh.leader();
         List<String> others = new ArrayList<>(mesh.members());
@@ -117,7 +117,7 @@ class LostDiskTest {
         catchUp();
         Entry other = new Entry(4, 2, Entry.Kind.NOOP, 8, 0, new byte[0]);
         receive("b", new AppendRequest(2, 0, 3, 2, 4, List.of(other)));
-        assertNull(hardStateOff(empty.step(now, List.of(new Event.Persisted(4)))));
+        assertNull(hardStateOff(empty.step(now, List.of(new RaftEvent.Persisted(4)))));
     }
 
     @Test
@@ -132,7 +132,7 @@ class LostDiskTest {
 
     @Test
     void itIsReadmitted_andThenAsGoodAsAnyOther() {
-        Mesh mesh = new Mesh(3, Settings.standard(), 1, 5);
+        Mesh mesh = new Mesh(3, RaftSettings.standard(), 1, 5);
         mesh.run(2_000);
         String leader = mesh.leader();
         String lost = leader.equals("a") ? "b" : "a";
@@ -147,7 +147,7 @@ class LostDiskTest {
 
     @Test
     void whileNoMajorityIsLeftWithoutIt_nothingIsDecided() {
-        Mesh mesh = new Mesh(3, Settings.standard(), 1, 6);
+        Mesh mesh = new Mesh(3, RaftSettings.standard(), 1, 6);
         mesh.run(2_000);
         String leader = mesh.leader();
         String lost = leader.equals("a") ? "b" : "a";

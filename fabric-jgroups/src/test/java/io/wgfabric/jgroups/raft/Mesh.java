@@ -36,7 +36,7 @@ final class Mesh {
         long busyUntil;
         final PriorityQueue<Flying> inbox =
                 new PriorityQueue<>(Comparator.comparingLong(Flying::at).thenComparing(Flying::number));
-        final List<Event> waiting = new ArrayList<>();
+        final List<RaftEvent> waiting = new ArrayList<>();
         long ticked;
         long runsFrom;
 
@@ -46,7 +46,7 @@ final class Mesh {
     }
 
     private final TreeMap<String, Node> nodes = new TreeMap<>();
-    private final Settings settings;
+    private final RaftSettings settings;
     private final SplittableRandom random;
     private final Set<String> cuts = new HashSet<>();
     private final long delay;
@@ -61,7 +61,7 @@ final class Mesh {
     private int elections;
 
     /** @param delay the delay of every message, in milliseconds: half a round trip */
-    Mesh(int members, Settings settings, long delay, long seed) {
+    Mesh(int members, RaftSettings settings, long delay, long seed) {
         this.settings = settings;
         this.delay = delay;
         this.random = new SplittableRandom(seed);
@@ -92,9 +92,9 @@ final class Mesh {
         for (String other : others) {
             cut(id, other);
             cut(other, id);
-            node(other).waiting.add(new Event.Connected(others));
+            node(other).waiting.add(new RaftEvent.Connected(others));
         }
-        node(id).waiting.add(new Event.Connected(Set.of(id)));
+        node(id).waiting.add(new RaftEvent.Connected(Set.of(id)));
     }
 
     /** Heals all lines; everybody has noticed. */
@@ -105,13 +105,13 @@ final class Mesh {
 
     private void tellAll() {
         for (Node node : nodes.values()) {
-            node.waiting.add(new Event.Connected(members()));
+            node.waiting.add(new RaftEvent.Connected(members()));
         }
     }
 
     /** Lets the leader hand over to another member. */
     void handOver() {
-        node(leader()).waiting.add(new Event.Transfer(null));
+        node(leader()).waiting.add(new RaftEvent.Transfer(null));
     }
 
     void kill(String id) {
@@ -157,14 +157,14 @@ final class Mesh {
         if (node == null || now < node.runsFrom) {
             return;
         }
-        List<Event> events = new ArrayList<>(node.waiting);
+        List<RaftEvent> events = new ArrayList<>(node.waiting);
         node.waiting.clear();
         while (!node.inbox.isEmpty() && node.inbox.element().at() <= now) {
             Flying flying = node.inbox.remove();
-            events.add(new Event.Received(flying.from(), flying.message()));
+            events.add(new RaftEvent.Received(flying.from(), flying.message()));
         }
         if (node.core.role() == RaftCore.Role.LEADER && now % WRITE_EVERY == 0) {
-            events.add(new Event.Propose(node.core.term(), id, 1, now, new byte[] {1}));
+            events.add(new RaftEvent.Propose(node.core.term(), id, 1, now, new byte[] {1}));
         }
         if (!events.isEmpty() || now - node.ticked >= TICK) {
             node.ticked = now;
@@ -172,12 +172,12 @@ final class Mesh {
         }
     }
 
-    private void step(String id, RaftCore core, List<Event> events) {
+    private void step(String id, RaftCore core, List<RaftEvent> events) {
         Effects effects = core.step(now, events);
         send(id, effects);
         ship(id, effects);
         if (!effects.entries().isEmpty()) {
-            send(id, core.step(now, List.of(new Event.Persisted(core.lastIndex()))));
+            send(id, core.step(now, List.of(new RaftEvent.Persisted(core.lastIndex()))));
         }
         if (core.role() == RaftCore.Role.LEADER) {
             elections += core.term() > lastTerm ? 1 : 0;
@@ -229,7 +229,7 @@ final class Mesh {
         RaftCore core = node.core;
         if (core.commit() - core.snapshot().index() >= snapshotEvery) {
             node.newest = new SnapshotMeta(core.commit(), core.termAt(core.commit()), core.configuration());
-            node.waiting.add(new Event.SnapshotTaken(node.newest, snapshotBytes, core.commit()));
+            node.waiting.add(new RaftEvent.SnapshotTaken(node.newest, snapshotBytes, core.commit()));
         }
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Tests one core, whose messages are given and taken by hand. It is "a" of a, b, c unless a test says otherwise. */
 class RaftCoreTest {
     private static final Configuration ABC = Configuration.of(List.of("a", "b", "c"));
-    private static final Settings SETTINGS = Settings.standard().withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.standard().withFixedTiming(300, 60);
     private static final SnapshotMeta NO_SNAPSHOT = SnapshotMeta.NONE;
 
     private long now;
@@ -47,12 +47,12 @@ class RaftCoreTest {
         return new Entry(index, term, Entry.Kind.COMMAND, 1, index, new byte[] {1});
     }
 
-    private Effects step(RaftCore core, Event... events) {
+    private Effects step(RaftCore core, RaftEvent... events) {
         return core.step(now, List.of(events));
     }
 
     private Effects receive(RaftCore core, String from, Message message) {
-        return step(core, new Event.Received(from, message));
+        return step(core, new RaftEvent.Received(from, message));
     }
 
     private static List<Message> to(String member, Effects effects) {
@@ -78,7 +78,7 @@ class RaftCoreTest {
         assertSame(Role.CANDIDATE, core.role());
         receive(core, "b", new VoteResponse(core.term(), false, true));
         assertSame(Role.LEADER, core.role());
-        step(core, new Event.Persisted(core.lastIndex()));
+        step(core, new RaftEvent.Persisted(core.lastIndex()));
     }
 
     /** An elected leader that has committed its no-op with b. */
@@ -176,17 +176,17 @@ class RaftCoreTest {
     @Test
     void leaderCountsItsOwnDisk_onlyAfterTheSync() {
         RaftCore core = establish(disk(1, null, founding(ABC)));
-        step(core, new Event.Propose(core.term(), "a", 1, 1, new byte[] {1}));
+        step(core, new RaftEvent.Propose(core.term(), "a", 1, 1, new byte[] {1}));
         receive(core, "b", new AppendResponse(core.term(), 0, true, 3, 0));
         assertEquals(2, core.commit());
-        step(core, new Event.Persisted(3));
+        step(core, new RaftEvent.Persisted(3));
         assertEquals(3, core.commit());
     }
 
     @Test
     void commandForAnotherTerm_isRefused() {
         RaftCore core = establish(disk(1, null, founding(ABC)));
-        Effects effects = step(core, new Event.Propose(core.term() + 1, "b", 1, 1, new byte[] {1}));
+        Effects effects = step(core, new RaftEvent.Propose(core.term() + 1, "b", 1, 1, new byte[] {1}));
         assertEquals(1, effects.refused().size());
         assertTrue(effects.entries().isEmpty());
     }
@@ -194,7 +194,7 @@ class RaftCoreTest {
     @Test
     void commandForATermBeforeTheStart_isNotRefused_sinceAnEarlierRunMayHaveAppendedIt() {
         RaftCore core = establish(disk(1, null, founding(ABC)));
-        Effects effects = step(core, new Event.Propose(1, "b", 1, 1, new byte[] {1}));
+        Effects effects = step(core, new RaftEvent.Propose(1, "b", 1, 1, new byte[] {1}));
         assertTrue(effects.refused().isEmpty());
         assertTrue(effects.entries().isEmpty());
     }
@@ -316,13 +316,13 @@ class RaftCoreTest {
         for (String voter : List.of("b", "c")) {
             receive(core, voter, new VoteResponse(2, false, true));
         }
-        step(core, new Event.Connected(Set.of("a", "b", "c", "d")), new Event.Persisted(2));
+        step(core, new RaftEvent.Connected(Set.of("a", "b", "c", "d")), new RaftEvent.Persisted(2));
         for (String voter : List.of("b", "d")) {
             receive(core, voter, new AppendResponse(2, 0, true, 2, 0));
         }
         assertEquals(2, core.commit());
-        step(core, new Event.Change("d", false, "token"));
-        step(core, new Event.Persisted(3));
+        step(core, new RaftEvent.Change("d", false, "token"));
+        step(core, new RaftEvent.Persisted(3));
         receive(core, "d", new AppendResponse(2, 0, true, 3, 0));
         assertEquals(2, core.commit(), "a and d are no majority of a, b, c");
         Effects effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
@@ -334,11 +334,12 @@ class RaftCoreTest {
     void secondChange_waitsForTheFirst_andForTheLeadersOwnEntry() {
         RaftCore core = core(disk(1, null, founding(ABC)));
         elect(core);
-        assertSame(Refusal.BUSY, refusal(step(core, new Event.Change("c", false, "early"))));
+        assertSame(Refusal.BUSY, refusal(step(core, new RaftEvent.Change("c", false, "early"))));
         receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
-        assertTrue(step(core, new Event.Change("c", false, "first")).answers().isEmpty());
+        assertTrue(
+                step(core, new RaftEvent.Change("c", false, "first")).answers().isEmpty());
         assertEquals(Set.of("a", "b"), core.configuration().voters());
-        assertSame(Refusal.BUSY, refusal(step(core, new Event.Change("d", true, "second"))));
+        assertSame(Refusal.BUSY, refusal(step(core, new RaftEvent.Change("d", true, "second"))));
     }
 
     private static @Nullable Refusal refusal(Effects effects) {
@@ -357,12 +358,12 @@ class RaftCoreTest {
     @Test
     void leaderDoesNotRemoveItself_norTheLastVoter() {
         RaftCore core = establish(disk(1, null, founding(ABC)));
-        assertSame(Refusal.IS_LEADER, refusal(step(core, new Event.Change("a", false, "self"))));
+        assertSame(Refusal.IS_LEADER, refusal(step(core, new RaftEvent.Change("a", false, "self"))));
         RaftCore alone = core(disk(1, null, founding(Configuration.of(List.of("a")))));
         step(alone);
-        step(alone, new Event.Persisted(2));
+        step(alone, new RaftEvent.Persisted(2));
         assertSame(Role.LEADER, alone.role());
-        assertSame(Refusal.LAST_VOTER, refusal(step(alone, new Event.Change("a", false, "last"))));
+        assertSame(Refusal.LAST_VOTER, refusal(step(alone, new RaftEvent.Change("a", false, "last"))));
     }
 
     /** An answer to an old leader must not confirm the reads of the same member as the leader of a later term. */
@@ -382,7 +383,7 @@ class RaftCoreTest {
     void readWaits_forACommitOfTheTerm_andForAMajorityThatConfirmsAfterIt() {
         RaftCore core = core(disk(1, null, founding(ABC)));
         elect(core);
-        assertTrue(step(core, new Event.Read("a", "read")).answers().isEmpty());
+        assertTrue(step(core, new RaftEvent.Read("a", "read")).answers().isEmpty());
         Effects effects = receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
         assertTrue(effects.answers().isEmpty(), "that answer was on its way before the round began");
         AppendRequest round = (AppendRequest) to("c", effects).get(0);
@@ -393,13 +394,13 @@ class RaftCoreTest {
     @Test
     void transfer_bringsTheTargetUpToDate_andStopsProposals() {
         RaftCore core = establish(disk(1, null, founding(ABC)));
-        step(core, new Event.Propose(2, "a", 1, 1, new byte[] {1}));
-        step(core, new Event.Persisted(3));
-        Effects effects = step(core, new Event.Transfer("b"));
+        step(core, new RaftEvent.Propose(2, "a", 1, 1, new byte[] {1}));
+        step(core, new RaftEvent.Persisted(3));
+        Effects effects = step(core, new RaftEvent.Transfer("b"));
         assertTrue(to("b", effects).stream().noneMatch(TimeoutNow.class::isInstance));
         assertEquals(
                 1,
-                step(core, new Event.Propose(2, "a", 1, 2, new byte[] {1}))
+                step(core, new RaftEvent.Propose(2, "a", 1, 2, new byte[] {1}))
                         .refused()
                         .size());
         effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
@@ -443,15 +444,15 @@ class RaftCoreTest {
 
     @Test
     void whatIsCommitted_makesRoomForNewCommands() {
-        Settings little = new Settings(300, 0, 60, 4096, 512 << 10, 32, 1_000, 1 << 30);
+        RaftSettings little = new RaftSettings(300, 0, 60, 4096, 512 << 10, 32, 1_000, 1 << 30);
         RaftCore core = new RaftCore("a", little, bound -> 0, disk(1, null, founding(ABC)));
         elect(core);
         for (int request = 1; request <= 5; request++) {
-            Event.Propose propose = new Event.Propose(2, "a", 1, request, new byte[600]);
+            RaftEvent.Propose propose = new RaftEvent.Propose(2, "a", 1, request, new byte[600]);
             assertTrue(step(core, propose).refused().isEmpty(), "command " + request);
             Effects.Refused refused = step(core, propose).refused().get(0);
             assertSame(Refusal.BUSY, refused.reason());
-            step(core, new Event.Persisted(core.lastIndex()));
+            step(core, new RaftEvent.Persisted(core.lastIndex()));
             receive(core, "b", new AppendResponse(2, 0, true, core.lastIndex(), 0));
             assertEquals(core.lastIndex(), core.commit());
         }
@@ -467,7 +468,7 @@ class RaftCoreTest {
             receive(core, "b", new VoteResponse(3, pre, true));
             receive(core, "c", new VoteResponse(3, pre, true));
         }
-        step(core, new Event.Persisted(3));
+        step(core, new RaftEvent.Persisted(3));
         receive(core, "b", new AppendResponse(3, 0, true, 3, 0));
         assertSame(Role.LEADER, core.role(), "b alone is no majority of b, c");
         receive(core, "c", new AppendResponse(3, 0, true, 3, 0));

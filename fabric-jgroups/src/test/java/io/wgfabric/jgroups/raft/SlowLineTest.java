@@ -11,7 +11,7 @@ class SlowLineTest {
 
     /** Returns a mesh with 50 commands and a snapshot of 50 KB each second; on a slow line 10 KB arrive each second. */
     private static Mesh busy(long seed) {
-        Mesh mesh = new Mesh(3, Settings.standard(), 10, seed);
+        Mesh mesh = new Mesh(3, RaftSettings.standard(), 10, seed);
         mesh.takeSnapshots(50, 50_000);
         mesh.run(5_000);
         return mesh;
@@ -63,7 +63,7 @@ class SlowLineTest {
         mesh.kill("x");
         mesh.run(3_000);
         assertEquals(base, leader.baseIndex(), "it may come back");
-        mesh.run(110 * Settings.standard().electionMillis());
+        mesh.run(110 * RaftSettings.standard().electionMillis());
         assertTrue(
                 leader.lastIndex() - leader.baseIndex() <= 110,
                 "the log has " + leader.baseIndex() + ".." + leader.lastIndex());

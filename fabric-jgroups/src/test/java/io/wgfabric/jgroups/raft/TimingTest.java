@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
  * machines.
  */
 class TimingTest {
-    private static final Settings SETTINGS = Settings.standard();
-    private static final Settings FIXED = SETTINGS.withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.standard();
+    private static final RaftSettings FIXED = SETTINGS.withFixedTiming(300, 60);
     private static final int SEEDS = 12;
 
     /** The longest outage of all seeds after the leader was killed. */
@@ -49,7 +49,7 @@ class TimingTest {
         assertTrue(worst <= 5_000, "500 ms there and back: " + worst + " ms");
     }
 
-    private static int electionsOnAStarvedMachine(Settings settings) {
+    private static int electionsOnAStarvedMachine(RaftSettings settings) {
         Mesh mesh = new Mesh(3, settings, 2, 1);
         SplittableRandom random = new SplittableRandom(1);
         mesh.run(3_000);
@@ -110,7 +110,7 @@ class TimingTest {
     /** A process that was stopped for long hears its leader first; with a fixed timing it campaigns at once. */
     @Test
     void timeInWhichTheProcessDidNotRun_isNoSilenceOfTheLeader() {
-        for (Settings settings : List.of(SETTINGS, FIXED)) {
+        for (RaftSettings settings : List.of(SETTINGS, FIXED)) {
             Restored disk = new Restored(
                     1,
                     null,
@@ -122,7 +122,7 @@ class TimingTest {
                     List.of(Entry.configuration(1, 1, Configuration.of(List.of("a", "b", "c")))),
                     1);
             RaftCore core = new RaftCore("a", settings, bound -> 0, disk);
-            core.step(0, List.of(new Event.Received("b", new Message.AppendRequest(2, 0, 1, 1, 1, List.of()))));
+            core.step(0, List.of(new RaftEvent.Received("b", new Message.AppendRequest(2, 0, 1, 1, 1, List.of()))));
             core.step(60_000, List.of());
             assertSame(settings.equals(FIXED) ? Role.PRE_CANDIDATE : Role.FOLLOWER, core.role());
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and the indented lines after it are what they must do then. {@code -Dtranscripts.write=true} writes those anew.
  */
 final class TranscriptTest {
-    private static final Settings SETTINGS = Settings.standard().withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.standard().withFixedTiming(300, 60);
 
     private record Letter(String from, Effects.Send send) {}
 
@@ -64,9 +64,10 @@ final class TranscriptTest {
             case "start-empty" -> start(id, Restored.nothing());
             case "wait" -> now += Long.parseLong(id);
             case "tick" -> step(id);
-            case "propose" -> step(id, new Event.Propose(core(id).term(), id, 1, now, new byte[1]));
-            case "read" -> step(id, new Event.Read(id, "read"));
-            case "add", "remove" -> step(words[4], new Event.Change(id, words[1].equals("add"), words[1] + " " + id));
+            case "propose" -> step(id, new RaftEvent.Propose(core(id).term(), id, 1, now, new byte[1]));
+            case "read" -> step(id, new RaftEvent.Read(id, "read"));
+            case "add", "remove" ->
+                step(words[4], new RaftEvent.Change(id, words[1].equals("add"), words[1] + " " + id));
             case "pull" -> pulled.add(id);
             case "heal" -> pulled.clear();
             case "deliver" -> deliver();
@@ -81,7 +82,7 @@ final class TranscriptTest {
     /** Starts a core. The later its name, the longer it waits for a leader. */
     private void start(String id, Restored disk) {
         cores.put(id, new RaftCore(id, SETTINGS, bound -> bound * (id.charAt(0) - 'a') / 4, disk));
-        cores.keySet().forEach(each -> step(each, new Event.Connected(Set.copyOf(cores.keySet()))));
+        cores.keySet().forEach(each -> step(each, new RaftEvent.Connected(Set.copyOf(cores.keySet()))));
     }
 
     private void deliver() {
@@ -92,12 +93,12 @@ final class TranscriptTest {
                         send.message().toString().replaceAll("Entry\\[index=(\\d+), term=(\\d+).*?@\\w+]", "$1/$2");
                 tell(letter.from() + " -> " + send.to() + " "
                         + text.replaceAll(", (round=0|hint=0|(pre|transfer)=false)", ""));
-                step(send.to(), new Event.Received(letter.from(), send.message()));
+                step(send.to(), new RaftEvent.Received(letter.from(), send.message()));
             }
         }
     }
 
-    private void step(String id, Event... events) {
+    private void step(String id, RaftEvent... events) {
         RaftCore core = core(id);
         Effects effects = core.step(now, List.of(events));
         Optional.ofNullable(effects.hardState())
@@ -115,7 +116,7 @@ final class TranscriptTest {
         Stream.concat(effects.early().stream(), effects.messages().stream())
                 .forEach(send -> letters.add(new Letter(id, send)));
         if (!effects.entries().isEmpty()) {
-            step(id, new Event.Persisted(core.lastIndex()));
+            step(id, new RaftEvent.Persisted(core.lastIndex()));
         }
     }
 

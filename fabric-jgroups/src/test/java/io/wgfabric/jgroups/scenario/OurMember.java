@@ -3,12 +3,12 @@ package io.wgfabric.jgroups.scenario;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.Message;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftCore.Role;
+import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.raft.Restored;
-import io.wgfabric.jgroups.raft.Settings;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.scenario.Post.Kind;
 import io.wgfabric.jgroups.scenario.Post.Parcel;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Our core on our write-ahead log. Effects are carried out in the order that {@link Effects} demands. */
 final class OurMember implements Member {
-    private static final Settings SETTINGS = Settings.standard().withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.standard().withFixedTiming(300, 60);
     private static final long TICK = 10;
     private static final int CHUNK_BYTES = 1 << 16;
     private static final Set<Role> CANDIDATES = Set.of(Role.PRE_CANDIDATE, Role.CANDIDATE);
@@ -62,7 +62,7 @@ final class OurMember implements Member {
 
     private final Map<Long, Request> proposals = new HashMap<>();
     private final List<Waiting> reads = new ArrayList<>();
-    private final ArrayDeque<Event> mailbox = new ArrayDeque<>();
+    private final ArrayDeque<RaftEvent> mailbox = new ArrayDeque<>();
     private long now;
     private long requests;
     private long applied;
@@ -97,7 +97,7 @@ final class OurMember implements Member {
 
     // ---- the driver
 
-    private void step(List<Event> events) {
+    private void step(List<RaftEvent> events) {
         if (stepping) {
             mailbox.addAll(events); // one thread: what comes in meanwhile is the next batch
             return;
@@ -140,7 +140,7 @@ final class OurMember implements Member {
             wal.append(entries, core.commit());
             disk.tailMap(entries.get(0).index(), true).clear();
             entries.forEach(this::remember);
-            mailbox.add(new Event.Persisted(entries.get(entries.size() - 1).index()));
+            mailbox.add(new RaftEvent.Persisted(entries.get(entries.size() - 1).index()));
         }
         effects.messages().forEach(send -> send(send.to(), send.message()));
         for (Effects.Chunk chunk : effects.chunks()) {
@@ -282,13 +282,13 @@ final class OurMember implements Member {
 
     @Override
     public void connect(List<String> reachable) {
-        step(List.of(new Event.Connected(new TreeSet<>(reachable))));
+        step(List.of(new RaftEvent.Connected(new TreeSet<>(reachable))));
     }
 
     @Override
     public void receive(Parcel parcel) {
         doubted = doubted && parcel.kind() != Kind.APPEND && parcel.kind() != Kind.ENTRIES;
-        step(List.of(new Event.Received(parcel.from(), (Message) parcel.content())));
+        step(List.of(new RaftEvent.Received(parcel.from(), (Message) parcel.content())));
     }
 
     @Override
@@ -332,24 +332,24 @@ final class OurMember implements Member {
     public void propose(Request request) {
         long number = ++requests;
         proposals.put(number, request);
-        step(List.of(new Event.Propose(
+        step(List.of(new RaftEvent.Propose(
                 core.term(), id, origin, number, request.command().getBytes(StandardCharsets.UTF_8))));
     }
 
     @Override
     public void read(Request request, Consumer<List<String>> seen) {
-        step(List.of(new Event.Read(id, new Asked(request, seen))));
+        step(List.of(new RaftEvent.Read(id, new Asked(request, seen))));
     }
 
     @Override
     public void change(Request request, String member, boolean add) {
-        step(List.of(new Event.Change(member, add, new Asked(request, state -> request.acknowledge()))));
+        step(List.of(new RaftEvent.Change(member, add, new Asked(request, state -> request.acknowledge()))));
     }
 
     /** A leader hands over, and its successor removes it. */
     @Override
     public void leave(Request request) {
-        step(List.of(new Event.Transfer(null)));
+        step(List.of(new RaftEvent.Transfer(null)));
         ensemble.within(() -> ensemble.leader() != null && !id.equals(ensemble.leader()));
         String successor = ensemble.leader();
         if (successor == null || successor.equals(id)) {
@@ -378,7 +378,7 @@ final class OurMember implements Member {
             machine.writeTo(new DataOutputStream(bytes));
             changeDisk();
             SnapshotFiles.Stored stored = wal.snapshots().write(meta, bytes.toByteArray());
-            step(List.of(new Event.SnapshotTaken(meta, stored.size(), meta.index())));
+            step(List.of(new RaftEvent.SnapshotTaken(meta, stored.size(), meta.index())));
             changeDisk();
             wal.compactTo(core.baseIndex());
         } catch (IOException e) {

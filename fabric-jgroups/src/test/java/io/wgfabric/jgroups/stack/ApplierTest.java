@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.LogMeter;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.nio.file.Files;
@@ -82,8 +82,8 @@ class ApplierTest {
         List<Entry> many = LongStream.rangeClosed(1, 65)
                 .mapToObj(index -> new Entry(index, 1, Entry.Kind.COMMAND, 1, index, large))
                 .toList();
-        Event entries = received(many.subList(0, 1));
-        Event command = new Event.Propose(1, "b", 1, 1, large);
+        RaftEvent entries = received(many.subList(0, 1));
+        RaftEvent command = new RaftEvent.Propose(1, "b", 1, 1, large);
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
             Applier applier = applier(wal, Runnable::run);
             mailbox.heed(applier::isBehind);
@@ -210,7 +210,7 @@ class ApplierTest {
         return new Entry(index, 1, Entry.Kind.COMMAND, 1, index, new byte[1]);
     }
 
-    private static Event received(List<Entry> entries) {
-        return new Event.Received("b", new Message.AppendRequest(1, 0, 0, 0, 0, entries));
+    private static RaftEvent received(List<Entry> entries) {
+        return new RaftEvent.Received("b", new Message.AppendRequest(1, 0, 0, 0, 0, entries));
     }
 }

@@ -16,7 +16,7 @@ import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Effects.Refusal;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ class RequestsTest {
 
     private final List<Frame> sent = new ArrayList<>();
     private final Mailbox mailbox = new Mailbox();
-    private final Network network = (member, frame) -> {
+    private final FrameSender network = (member, frame) -> {
         sent.add(frame);
         return true;
     };
@@ -180,7 +180,7 @@ class RequestsTest {
         requests.received("d", new Frame.Forward(3, 6, 7 << 12, COMMAND));
         assertEquals(List.of("c", "d"), proposed());
 
-        requests.refused(new Effects.Refused(new Event.Propose(3, "c", 5, 7 << 12, COMMAND), Refusal.NOT_LEADER));
+        requests.refused(new Effects.Refused(new RaftEvent.Propose(3, "c", 5, 7 << 12, COMMAND), Refusal.NOT_LEADER));
         requests.received("c", first);
         assertEquals(
                 List.of(new Frame.Refused(3, 7 << 12), new Frame.Refused(3, 7 << 12)),
@@ -192,9 +192,9 @@ class RequestsTest {
     }
 
     private List<String> proposed() {
-        List<Event> events = new ArrayList<>();
+        List<RaftEvent> events = new ArrayList<>();
         mailbox.drainTo(events);
-        return events.stream().map(event -> ((Event.Propose) event).from()).toList();
+        return events.stream().map(event -> ((RaftEvent.Propose) event).from()).toList();
     }
 
     @Test
@@ -301,9 +301,9 @@ class RequestsTest {
     @Test
     void commandForAFollower_goesToTheCore_underTheAskersName() throws InterruptedException {
         requests.received("c", new Frame.Forward(5, 1, 2, COMMAND));
-        List<Event> events = new ArrayList<>();
+        List<RaftEvent> events = new ArrayList<>();
         mailbox.take(events, 0);
-        Event.Propose propose = assertInstanceOf(Event.Propose.class, events.get(0));
+        RaftEvent.Propose propose = assertInstanceOf(RaftEvent.Propose.class, events.get(0));
         assertEquals("c", propose.from());
         assertEquals(5, propose.term());
     }

@@ -203,7 +203,7 @@ final class AuditCommand extends Inquiry {
         if (wide) {
             header.addAll(List.of("REVISION", "REQUEST", "MANAGER"));
         }
-        Table table = Table.of(header);
+        TextTable table = TextTable.of(header);
         for (JsonNode entry : entries) {
             JsonNode actor = entry.path("actor");
             List<String> row = new ArrayList<>();

@@ -49,7 +49,7 @@ final class ContextCommand {
         @Override
         public Integer call() throws IOException {
             ArrayNode all = JsonNodeFactory.instance.arrayNode();
-            Table table = new Table("USED", "NAME", "CLUSTER", "MANAGERS");
+            TextTable table = new TextTable("USED", "NAME", "CLUSTER", "MANAGERS");
             for (Contexts.Entry entry : Contexts.ofUser().list()) {
                 ObjectNode row = all.addObject().put("name", entry.name()).put("current", entry.isCurrent());
                 String cluster = "-";

@@ -49,7 +49,7 @@ final class DnsCommand {
         public Integer call() throws IOException {
             JsonNode dns = call("GET", "", null);
             printer.print(dns, () -> {
-                Table table = new Table("NAME", "TYPE", "TARGET", "OF");
+                TextTable table = new TextTable("NAME", "TYPE", "TARGET", "OF");
                 for (JsonNode row : Cells.byName(dns.path("names"))) {
                     table.row(
                             row.path("name").asString() + "."

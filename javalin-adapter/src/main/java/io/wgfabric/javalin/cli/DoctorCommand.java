@@ -74,7 +74,7 @@ final class DoctorCommand implements Callable<Integer> {
     }
 
     static String text(List<Finding> findings) {
-        Table table = new Table("CHECK", "RESULT", "WHAT TO DO").within(WIDTH);
+        TextTable table = new TextTable("CHECK", "RESULT", "WHAT TO DO").within(WIDTH);
         // Checks go from the machine outwards, so the first one that fails is the likely cause of the others.
         Comparator<Finding> worstFirst = Comparator.comparing(Finding::result).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {

@@ -58,7 +58,7 @@ final class IpamCommand {
         }
 
         private static String table(JsonNode all) {
-            Table pools = new Table("POOL", "SIZE", "LEASED", "RESERVED", "RESTING");
+            TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "RESTING");
             for (JsonNode pool : all.path("pools")) {
                 pools.row(
                         pool.path("pool").asString(),
@@ -68,14 +68,14 @@ final class IpamCommand {
                         pool.path("resting").asString());
             }
             Instant now = Instant.now();
-            Table addresses = new Table("ADDRESS", "STATE", "NODE", "FOR", "FREE");
+            TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "FOR", "FREE");
             for (JsonNode row : all.path("addresses")) {
                 addresses.row(
                         row.path("address").asString(),
                         row.path("state").asString(),
                         Cells.text(row, "name"),
                         row.path("reservedFor").isString() ? Cells.text(row, "reservedFor") : Cells.text(row, "token"),
-                        Times.relative(row.path("usableFrom").asString(""), now));
+                        HumanTime.relative(row.path("usableFrom").asString(""), now));
             }
             return pools + "\n" + addresses;
         }

@@ -105,7 +105,7 @@ final class KeyCommand {
 
     private static String table(JsonNode keys) {
         Instant now = Instant.now();
-        Table table = new Table("KEY", "STATE", "USED", "OLDEST", "NEWEST", "SINCE", "BEHIND");
+        TextTable table = new TextTable("KEY", "STATE", "USED", "OLDEST", "NEWEST", "SINCE", "BEHIND");
         for (JsonNode key : keys) {
             table.row(
                     key.path("key").asString(),
@@ -115,7 +115,7 @@ final class KeyCommand {
                     key.path("newest").asInt(),
                     key.path("newest").asInt() == 1
                             ? "-"
-                            : Times.relative(key.path("since").asString(), now),
+                            : HumanTime.relative(key.path("since").asString(), now),
                     key.path("behind").isInt() ? key.path("behind").asString() : "-");
         }
         return table.toString();

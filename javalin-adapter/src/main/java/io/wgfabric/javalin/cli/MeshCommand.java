@@ -37,7 +37,7 @@ final class MeshCommand {
     static final class AgeParser implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
-            return text.equals("never") ? Duration.ZERO : new Times.Parser().convert(text);
+            return text.equals("never") ? Duration.ZERO : new HumanTime.Parser().convert(text);
         }
     }
 
@@ -134,7 +134,7 @@ final class MeshCommand {
                 + "Keys rotated  "
                 + (seconds.isMissingNode()
                         ? "when asked for"
-                        : "after " + Times.text(Duration.ofSeconds(seconds.asLong())))
+                        : "after " + HumanTime.text(Duration.ofSeconds(seconds.asLong())))
                 + '\n'
                 + "Pre-shared    " + (mesh.path("presharedKeys").asBoolean() ? "on" : "off")
                 + (waiting == 0 ? "" : ", " + waiting + " nodes have yet to get keys for it")

@@ -140,7 +140,7 @@ final class NodeCommand {
         @Option(
                 names = "--for",
                 paramLabel = "TIME",
-                converter = Times.Parser.class,
+                converter = HumanTime.Parser.class,
                 description = "It ends by itself after 90s, 15m, 2h, 7d; only by 'fabric node release' if left out.")
         private @Nullable Duration period;
 
@@ -370,7 +370,7 @@ final class NodeCommand {
         private static String routes(JsonNode row) {
             Set<String> used = new HashSet<>();
             row.path("routes").valueStream().forEach(network -> used.add(network.asString()));
-            Table table = new Table("NETWORK", "APPROVED");
+            TextTable table = new TextTable("NETWORK", "APPROVED");
             for (JsonNode network : row.path("offeredRoutes")) {
                 table.row(network.asString(), used.contains(network.asString()) ? "yes" : "no");
             }
@@ -436,7 +436,7 @@ final class NodeCommand {
         if (wide) {
             header.addAll(MORE);
         }
-        Table table = Table.of(header);
+        TextTable table = TextTable.of(header);
         for (JsonNode node : Cells.byName(nodes)) {
             List<Object> row = new ArrayList<>(List.of(
                     node.path("id").asString(),
@@ -444,11 +444,11 @@ final class NodeCommand {
                     node.path("role").asString(),
                     status(node.path("status").asString()),
                     Cells.joined(node.path("addresses")),
-                    Times.relative(node.path("lastSeen").asString(""), now),
+                    HumanTime.relative(node.path("lastSeen").asString(""), now),
                     Cells.text(node, "rotation")));
             if (wide) {
                 row.addAll(List.of(
-                        Times.relative(node.path("statusSince").asString(""), now),
+                        HumanTime.relative(node.path("statusSince").asString(""), now),
                         Cells.text(node, "cause"),
                         Cells.text(node, "version"),
                         Cells.text(node, "backend"),
@@ -456,7 +456,7 @@ final class NodeCommand {
                         Cells.text(node, "from"),
                         Cells.text(node, "applied"),
                         Cells.joined(node.path("tags")),
-                        Times.relative(node.path("joined").asString(""), now)));
+                        HumanTime.relative(node.path("joined").asString(""), now)));
             }
             table.row(row);
         }

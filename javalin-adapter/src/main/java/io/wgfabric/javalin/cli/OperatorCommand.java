@@ -127,7 +127,7 @@ final class OperatorCommand {
         public Integer call() throws IOException {
             JsonNode operators = managers.list("/v1/operators");
             printer.print(operators, () -> {
-                Table table = new Table("ID", "NAME", "ROLE");
+                TextTable table = new TextTable("ID", "NAME", "ROLE");
                 for (JsonNode operator : operators) {
                     table.row(
                             operator.path("id").asString(),

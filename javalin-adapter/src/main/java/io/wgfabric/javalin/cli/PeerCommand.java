@@ -257,7 +257,7 @@ final class PeerCommand {
             if (wide) {
                 header.addAll(List.of("ID", "ROLE", "PLANE", "ADDRESSES"));
             }
-            Table table = Table.of(header);
+            TextTable table = TextTable.of(header);
             for (LocalStatus.Peer peer : status.peers().stream()
                     .sorted(Comparator.comparing(each -> each.name().text()))
                     .toList()) {

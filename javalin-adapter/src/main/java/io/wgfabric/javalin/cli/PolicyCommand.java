@@ -208,10 +208,10 @@ final class PolicyCommand {
             JsonNode versions = call("GET", "/versions", null).path("versions");
             printer.print(versions, () -> {
                 Instant now = Instant.now();
-                Table table = new Table("VERSION", "SET", "BY", "RULES");
+                TextTable table = new TextTable("VERSION", "SET", "BY", "RULES");
                 versions.forEach(version -> table.row(
                         version.path("version").asString(),
-                        Times.relative(version.path("since").asString(), now),
+                        HumanTime.relative(version.path("since").asString(), now),
                         version.path("by").asString(),
                         version.path("rules").isMissingNode()
                                 ? "none: all is open"

@@ -13,8 +13,8 @@ import io.wgfabric.core.wire.TokenRow;
 import io.wgfabric.javalin.server.AgentMesh;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
+import io.wgfabric.javalin.server.LogOpener;
 import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.javalin.server.Replication;
 import io.wgfabric.javalin.server.Settings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -57,10 +57,10 @@ final class ServerCommand {
     private static final Duration FIRST_TTL = Duration.ofHours(24);
 
     static Environment environment(PrintWriter err) {
-        return environment(err, Replication::jgroups);
+        return environment(err, LogOpener::jgroups);
     }
 
-    private static Environment environment(PrintWriter err, Replication replication) {
+    private static Environment environment(PrintWriter err, LogOpener replication) {
         return new Environment(
                 replication,
                 new AgentMesh(),

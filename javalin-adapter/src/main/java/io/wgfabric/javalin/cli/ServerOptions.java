@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.NodeName;
 import io.wgfabric.javalin.server.HostPort;
-import io.wgfabric.javalin.server.Replication;
+import io.wgfabric.javalin.server.LogOpener;
 import io.wgfabric.javalin.server.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,15 +86,15 @@ final class ServerOptions {
     private @Nullable Integer electionTimeout;
 
     /** Returns how this manager replicates. This is not a stored setting, so the next start may leave it out. */
-    Replication replication() {
+    LogOpener replication() {
         if (electionTimeout == null) {
-            return Replication::jgroups;
+            return LogOpener::jgroups;
         }
         if (electionTimeout < MIN_ELECTION || electionTimeout > MAX_ELECTION) {
             throw new IllegalArgumentException("--election-timeout lies between " + MIN_ELECTION + " and "
                     + MAX_ELECTION + " ms, not " + electionTimeout);
         }
-        return Replication.jgroups(Duration.ofMillis(electionTimeout));
+        return LogOpener.jgroups(Duration.ofMillis(electionTimeout));
     }
 
     Path data() {

@@ -70,7 +70,7 @@ final class StatusCommand extends Inquiry {
                             + Cells.text(raft, "committed") + ", applied " + Cells.text(raft, "applied"));
             header.addAll(List.of("VOTE", "SUPPORTS"));
         }
-        Table table = Table.of(header);
+        TextTable table = TextTable.of(header);
         for (JsonNode manager : Cells.byName(status.path("managers"))) {
             List<String> row = new ArrayList<>();
             for (String field : List.of("id", "name", "role", "status", "api")) {

@@ -104,7 +104,7 @@ final class TokenCommand {
                 names = "--ttl",
                 paramLabel = "TIME",
                 defaultValue = "1h",
-                converter = Times.Parser.class,
+                converter = HumanTime.Parser.class,
                 description = "How long it admits: 90s, 15m, 1h, 7d; 1h if left out.")
         private Duration ttl = Duration.ofHours(1);
 
@@ -132,14 +132,14 @@ final class TokenCommand {
         @Option(
                 names = "--grace",
                 paramLabel = "TIME",
-                converter = Times.Parser.class,
+                converter = HumanTime.Parser.class,
                 description = "How long ephemeral nodes may be away; 5m if left out.")
         private @Nullable Duration grace;
 
         @Option(
                 names = "--not-before",
                 paramLabel = "WHEN",
-                converter = Times.MomentParser.class,
+                converter = HumanTime.MomentParser.class,
                 description = "From when it admits: 2026-03-01T08:00:00Z; from now on if left out. --ttl counts from"
                         + " then.")
         private @Nullable Instant notBefore;
@@ -253,7 +253,7 @@ final class TokenCommand {
         if (wide) {
             header.addAll(MORE);
         }
-        Table table = Table.of(header);
+        TextTable table = TextTable.of(header);
         for (JsonNode token : tokens) {
             int uses = token.path("uses").asInt();
             List<Object> row = new ArrayList<>(List.of(
@@ -261,13 +261,13 @@ final class TokenCommand {
                     token.path("role").asString(),
                     token.path("state").asString(),
                     token.path("used").asInt() + "/" + (uses == 0 ? "unlimited" : uses),
-                    Times.relative(token.path("expires").asString(), now),
+                    HumanTime.relative(token.path("expires").asString(), now),
                     Cells.joined(token.path("tags")),
                     token.path("nodes").size()));
             if (wide) {
                 row.addAll(List.of(
-                        Times.relative(token.path("created").asString(""), now),
-                        Times.relative(token.path("notBefore").asString(""), now),
+                        HumanTime.relative(token.path("created").asString(""), now),
+                        HumanTime.relative(token.path("notBefore").asString(""), now),
                         Cells.text(token, "address"),
                         token.path("ephemeral").asBoolean() ? "yes" : "no",
                         token.path("needsApproval").asBoolean() ? "needed" : "no"));

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * @param certificateLife how long the certificates that this manager issues to nodes are valid
  */
 public record Environment(
-        Replication replication,
+        LogOpener replication,
         Mesh mesh,
         InstantSource clock,
         Consumer<String> progress,
@@ -24,7 +24,7 @@ public record Environment(
         Passphrase passphrase,
         Duration certificateLife) {
 
-    public Environment(Replication replication, Mesh mesh, InstantSource clock, Consumer<String> progress) {
+    public Environment(LogOpener replication, Mesh mesh, InstantSource clock, Consumer<String> progress) {
         this(replication, mesh, clock, progress, Levels.NEWEST, Passphrase.NONE, CertificateAuthority.NODE_LIFE);
     }
 

@@ -123,7 +123,7 @@ final class Launch {
     static FabricServer run(Path data, Settings settings, List<HostPort> managers, Environment environment)
             throws IOException {
         // The WireGuard ports are not checked: this manager's own interfaces may still have them from its last run.
-        Ports.checkOwn(settings);
+        ServerPorts.checkOwn(settings);
         DataFolder folder = DataFolder.open(data);
         SealingKeyFile key;
         Reachable place;
@@ -174,7 +174,7 @@ final class Launch {
 
     /** Checks that this machine has what the settings ask for, and returns where a manager with them is reached. */
     static Reachable check(Settings settings, Environment environment) throws IOException {
-        Ports.check(settings);
+        ServerPorts.check(settings);
         if (settings.tunnel()) {
             environment.mesh().check(settings);
         }

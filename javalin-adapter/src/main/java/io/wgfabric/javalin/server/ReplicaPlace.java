@@ -52,7 +52,7 @@ final class ReplicaPlace {
         ReplicatedFabric fabric = ReplicatedFabric.open(
                 environment
                         .replication()
-                        .open(new Replication.Place(
+                        .open(new LogOpener.Place(
                                 cluster,
                                 epoch,
                                 self,

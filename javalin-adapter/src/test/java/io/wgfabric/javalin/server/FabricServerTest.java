@@ -131,7 +131,7 @@ class FabricServerTest {
         String token = TestCluster.token(first, Role.MGMT, 2);
         cluster.join("m2", token);
         AtomicBoolean cutOff = new AtomicBoolean();
-        Replication deaf = place -> Replication.jgroups(new Replication.Place(
+        LogOpener deaf = place -> LogOpener.jgroups(new LogOpener.Place(
                 place.cluster(),
                 place.epoch(),
                 place.self(),
@@ -271,7 +271,7 @@ class FabricServerTest {
         List<StagedLog> logs = new ArrayList<>();
         try (FabricServer server = FabricServer.init(
                 cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(Replication.jgroups(place));
+                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
                     logs.add(log);
                     return log;
                 }))) {
@@ -289,7 +289,7 @@ class FabricServerTest {
         List<StagedLog> logs = new ArrayList<>();
         try (FabricServer server = FabricServer.init(
                 cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(Replication.jgroups(place));
+                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
                     logs.add(log);
                     return log;
                 }))) {
@@ -318,7 +318,7 @@ class FabricServerTest {
         List<StagedLog> logs = new ArrayList<>();
         try (FabricServer server = FabricServer.init(
                 cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(Replication.jgroups(place));
+                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
                     logs.add(log);
                     return log;
                 }))) {

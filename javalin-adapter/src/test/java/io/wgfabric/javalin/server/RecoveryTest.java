@@ -257,13 +257,13 @@ class RecoveryTest {
     void managerKnowsWhereTheOthersAreBeforeItHasTheirState() throws Exception {
         FabricServer first = cluster.init("m1");
         List<String> known = new ArrayList<>();
-        Replication looks = place -> {
+        LogOpener looks = place -> {
             try {
                 known.add(Files.readString(cluster.data("m2").resolve("managers.json")));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return Replication.jgroups(place);
+            return LogOpener.jgroups(place);
         };
 
         cluster.join("m2", TestCluster.token(first, Role.MGMT, 1), TestCluster.environment(looks));

@@ -40,7 +40,7 @@ final class RenumberingTest {
     private final ConcurrentLinkedQueue<String> said = new ConcurrentLinkedQueue<>();
 
     private final Environment environment = new Environment(
-            Replication::jgroups,
+            LogOpener::jgroups,
             TestCluster.environment().mesh(),
             TestCluster.environment().clock(),
             said::add);

@@ -32,10 +32,10 @@ public final class TestCluster implements AutoCloseable {
     private static final int PORT_TRIES = 100;
 
     /**
-     * The number of processes in which test classes run at once. Each takes every fourth port, beginning with its own
+     * The number of processes in which test classes run at once. Each takes every eighth port, beginning with its own
      * number.
      */
-    private static final int FORKS = 4;
+    private static final int FORKS = 8;
 
     private static final int FORK = Integer.getInteger("fabric.test.fork", 0) % FORKS;
 
@@ -76,14 +76,14 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static Environment environment() {
-        return environment(Replication::jgroups);
+        return environment(LogOpener::jgroups);
     }
 
-    static Environment environment(Replication replication) {
+    static Environment environment(LogOpener replication) {
         return environment(replication, InstantSource.system());
     }
 
-    private static Environment environment(Replication replication, InstantSource clock) {
+    private static Environment environment(LogOpener replication, InstantSource clock) {
         // Certificates that live an hour are replaced in a second after a change of the authority, not in half a
         // minute.
         return new Environment(replication, new NoMesh(), clock, line -> {}).withCertificateLife(Duration.ofHours(1));
@@ -128,7 +128,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Founds a cluster whose first manager has this clock. */
     public FabricServer init(String name, InstantSource clock) throws IOException {
-        return init(name, environment(Replication::jgroups, clock));
+        return init(name, environment(LogOpener::jgroups, clock));
     }
 
     FabricServer init(String name, Environment environment) throws IOException {

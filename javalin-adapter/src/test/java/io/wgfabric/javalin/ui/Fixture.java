@@ -15,8 +15,8 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
+import io.wgfabric.javalin.server.LogOpener;
 import io.wgfabric.javalin.server.Mesh;
-import io.wgfabric.javalin.server.Replication;
 import io.wgfabric.javalin.server.Settings;
 import io.wgfabric.javalin.server.TestCluster;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class Fixture implements AutoCloseable {
         this.root = root;
         nodes = new TestNodes(root, say);
         Environment environment =
-                new Environment(Replication::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
+                new Environment(LogOpener::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
         managers.add(FabricServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;

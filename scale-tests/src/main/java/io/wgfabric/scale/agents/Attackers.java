@@ -37,11 +37,11 @@ public final class Attackers {
         Attackers attackers = new Attackers();
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(3);
         if (!arguments[2].equals(NOBODY)) {
-            Membership mallory = Membership.join(
+            JoinedNode mallory = JoinedNode.join(
                     "mallory-" + ProcessHandle.current().pid(),
                     Files.readString(Path.of(arguments[2])),
                     managers,
-                    Membership.endpoints(65_000, 1_000),
+                    JoinedNode.endpoints(65_000, 1_000),
                     false);
             threads.execute(() -> attackers.attackAsPeer(mallory, managers));
         }
@@ -66,12 +66,12 @@ public final class Attackers {
     }
 
     /** Asks as often as it can, opens streams without end, and moves all the time. */
-    private void attackAsPeer(Membership mallory, List<String> managers) {
+    private void attackAsPeer(JoinedNode mallory, List<String> managers) {
         ControlClient client = new ControlClient(mallory.tls(), managers, null);
         String self = "/v1/nodes/" + mallory.node().id();
         List<InputStream> streams = new ArrayList<>();
         for (int i = 0; !Thread.currentThread().isInterrupted(); i++) {
-            NodeEndpoints moved = Membership.endpoints(65_000, 1_000 + i % 60_000);
+            NodeEndpoints moved = JoinedNode.endpoints(65_000, 1_000 + i % 60_000);
             attempt(() -> client.call("PUT", self + "/reach", Map.of("endpoints", moved), Void.class));
             attempt(() -> client.call("POST", self + "/rotate", null, Void.class));
             attempt(() -> client.call("POST", "/v1/tokens", Map.of("role", "mgmt"), Void.class));

@@ -4,7 +4,7 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.report.Event;
+import io.wgfabric.scale.report.NodeEvent;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class Fleet implements AutoCloseable {
 
     private final List<String> managers;
     private final RunReport report;
-    private final Connections connections = new Connections("127.0.0.1");
+    private final SharedClient connections = new SharedClient("127.0.0.1");
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2, Fleet::daemon);
     private final List<LightAgent> agents = Collections.synchronizedList(new ArrayList<>());
     private final Counts counts = new Counts();
@@ -90,14 +90,14 @@ final class Fleet implements AutoCloseable {
 
     private void join(int number, String token, CountDownLatch told) {
         String name = "light-" + (number + 1);
-        report.event(Event.Kind.STARTED, name);
+        report.event(NodeEvent.Kind.STARTED, name);
         long start = System.nanoTime();
         List<String> order = new ArrayList<>(managers);
         Collections.rotate(order, number % managers.size());
-        Membership membership =
-                Membership.join(name, token, order, Membership.endpoints(number, FIRST_PORT), number % VERIFIES == 0);
+        JoinedNode membership =
+                JoinedNode.join(name, token, order, JoinedNode.endpoints(number, FIRST_PORT), number % VERIFIES == 0);
         report.series("join: from new keys to the certificate").recordSince(start);
-        report.event(Event.Kind.JOINED, name);
+        report.event(NodeEvent.Kind.JOINED, name);
         LightAgent agent = new LightAgent(membership, order, connections, timer, counts);
         agents.add(agent);
         Series series = report.series("join: from new keys to the first line of the stream");
@@ -115,9 +115,9 @@ final class Fleet implements AutoCloseable {
      * @return {@link System#nanoTime} before it asked
      */
     long change(List<String> through, Series acknowledged) {
-        Membership mover = agents().get(changes % agents().size()).membership();
+        JoinedNode mover = agents().get(changes % agents().size()).membership();
         changes++;
-        NodeEndpoints endpoints = Membership.endpoints(changes, FIRST_PORT + 2 * changes);
+        NodeEndpoints endpoints = JoinedNode.endpoints(changes, FIRST_PORT + 2 * changes);
         String json = Json.mapper().writeValueAsString(endpoints);
         // A manager may add how others see the node.
         agents().forEach(agent -> agent.listen(json.substring(0, json.length() - 1)));

@@ -54,9 +54,9 @@ final class LightAgent {
     /** A line with a full configuration. */
     private record Full(String netmap, @Nullable List<String> deltas) {}
 
-    private final Membership membership;
+    private final JoinedNode membership;
     private final List<String> managers;
-    private final Connections connections;
+    private final SharedClient connections;
     private final SslContextFactory.Client identity;
     private final ScheduledExecutorService timer;
     private final Counts counts;
@@ -82,9 +82,9 @@ final class LightAgent {
 
     /** @param managers the first is asked first */
     LightAgent(
-            Membership membership,
+            JoinedNode membership,
             List<String> managers,
-            Connections connections,
+            SharedClient connections,
             ScheduledExecutorService timer,
             Counts counts) {
         this.membership = membership;
@@ -94,10 +94,10 @@ final class LightAgent {
         this.counts = counts;
         told = membership.told();
         verified = membership.verified();
-        identity = Connections.identity(membership.tls());
+        identity = SharedClient.identity(membership.tls());
     }
 
-    Membership membership() {
+    JoinedNode membership() {
         return membership;
     }
 
@@ -184,7 +184,7 @@ final class LightAgent {
         Revision revision = new Revision(now.revision());
         Heartbeat heartbeat = new Heartbeat(now.epoch(), revision, revision, "light", Heartbeat.NO_TUNNEL, 0);
         ByteBuffer body = ByteBuffer.wrap(Json.mapper().writeValueAsBytes(heartbeat));
-        HeadersFrame request = Connections.request("POST", current.manager, "/v1/heartbeat", JSON, false);
+        HeadersFrame request = SharedClient.request("POST", current.manager, "/v1/heartbeat", JSON, false);
         var unused = session.newStream(request, new Beat())
                 .thenCompose(stream -> stream.data(new DataFrame(stream.getId(), body, true)))
                 .exceptionally(failure -> {
@@ -252,7 +252,7 @@ final class LightAgent {
             session = made;
             lastNanos = System.nanoTime();
             HeadersFrame request =
-                    Connections.request("GET", manager, "/v1/watch" + told.query(), HttpFields.EMPTY, true);
+                    SharedClient.request("GET", manager, "/v1/watch" + told.query(), HttpFields.EMPTY, true);
             var unused = made.newStream(request, this).exceptionally(refused -> {
                 end();
                 return null;
@@ -307,7 +307,7 @@ final class LightAgent {
         void end() {
             Session made = session;
             if (made != null) {
-                Connections.close(made);
+                SharedClient.close(made);
             }
             ended(this, false);
         }

@@ -45,8 +45,8 @@ final class Strangers implements AutoCloseable {
         }
     }
 
-    private final List<Connections> connections = new ArrayList<>();
-    private final SslContextFactory.Client identity = Connections.identity(tls());
+    private final List<SharedClient> connections = new ArrayList<>();
+    private final SslContextFactory.Client identity = SharedClient.identity(tls());
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2, task -> {
         Thread thread = new Thread(task, "strangers");
         thread.setDaemon(true);
@@ -65,7 +65,7 @@ final class Strangers implements AutoCloseable {
      */
     Strangers(int count, int addresses, List<String> managers) {
         for (int i = 1; i <= addresses; i++) {
-            connections.add(new Connections("127.0.0." + i));
+            connections.add(new SharedClient("127.0.0." + i));
         }
         for (int i = 0; i < count; i++) {
             Stranger stranger =
@@ -95,11 +95,11 @@ final class Strangers implements AutoCloseable {
     }
 
     private final class Stranger implements Runnable {
-        private final Connections own;
+        private final SharedClient own;
         private final String manager;
         private volatile @Nullable Session session;
 
-        Stranger(Connections own, String manager) {
+        Stranger(SharedClient own, String manager) {
             this.own = own;
             this.manager = manager;
         }
@@ -129,13 +129,13 @@ final class Strangers implements AutoCloseable {
 
         private void ask(Session open) {
             var unused = open.newStream(
-                    Connections.request("GET", manager, "/healthz", HttpFields.EMPTY, true), new Stream.Listener() {});
+                    SharedClient.request("GET", manager, "/healthz", HttpFields.EMPTY, true), new Stream.Listener() {});
         }
     }
 
     @Override
     public void close() {
         timer.shutdownNow();
-        connections.forEach(Connections::close);
+        connections.forEach(SharedClient::close);
     }
 }

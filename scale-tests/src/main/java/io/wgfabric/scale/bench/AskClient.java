@@ -9,19 +9,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The process of an {@link Asker}. Reads {@code prefer MEMBER}, {@code go} and {@code stop}; while it goes it asks,
+ * The process of an {@link FailoverClient}. Reads {@code prefer MEMBER}, {@code go} and {@code stop}; while it goes it asks,
  * rests for 10 ms, and asks again, and writes for each acknowledgement when it came, as {@link System#nanoTime} has it,
  * which is one clock for all processes of a Linux machine.
  */
 public final class AskClient {
     private static final long REST_MILLIS = 10;
 
-    private final Asker asker;
+    private final FailoverClient asker;
     private final PrintStream out;
     private volatile boolean going;
     private int preferred = -1;
 
-    private AskClient(Asker asker, PrintStream out) {
+    private AskClient(FailoverClient asker, PrintStream out) {
         this.asker = asker;
         this.out = out;
     }
@@ -29,7 +29,9 @@ public final class AskClient {
     /** @param arguments {@code join TOKEN}, or {@code put} and addresses */
     public static void main(String[] arguments) throws IOException {
         List<String> rest = Arrays.asList(arguments).subList(1, arguments.length);
-        Asker asker = arguments[0].equals("join") ? new Asker.Joining(rest.get(0)) : new Asker.Putting(rest);
+        FailoverClient asker = arguments[0].equals("join")
+                ? new FailoverClient.Joining(rest.get(0))
+                : new FailoverClient.Putting(rest);
         AskClient client = new AskClient(asker, System.out);
         Thread asking = new Thread(client::run, "asking");
         asking.setDaemon(true);

@@ -67,7 +67,7 @@ public final class Detection {
                                         OurMember.class,
                                         setting.election(),
                                         setting.heartbeat()),
-                                Probe.class));
+                                OutageProbe.class));
             }
             detection.measure(Run.number("faults", 10), Run.number("calm", 60));
             detection.report();

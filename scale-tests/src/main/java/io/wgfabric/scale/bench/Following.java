@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.scale.agents.Membership;
+import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.Usage;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -259,7 +259,7 @@ public final class Following {
     }
 
     private void join(int number) {
-        var unused = Membership.join(
-                "member-" + number, token, managers.apis(), Membership.endpoints(number, FIRST_PORT), false);
+        var unused = JoinedNode.join(
+                "member-" + number, token, managers.apis(), JoinedNode.endpoints(number, FIRST_PORT), false);
     }
 }

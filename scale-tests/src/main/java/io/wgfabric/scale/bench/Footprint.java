@@ -15,7 +15,7 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.jgroups.JGroupsLog;
-import io.wgfabric.scale.agents.Membership;
+import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.Rehearsal;
 import io.wgfabric.simulation.cluster.Jvm;
@@ -177,7 +177,7 @@ public final class Footprint {
      */
     private void makeHub(EmbeddedFabric fabric, JoinRequests joins) {
         NodeId hub = fabric.admission()
-                .join(joins.next(Membership.endpoints(1, FIRST_PORT)), "127.0.0.1")
+                .join(joins.next(JoinedNode.endpoints(1, FIRST_PORT)), "127.0.0.1")
                 .toCompletableFuture()
                 .join()
                 .node()

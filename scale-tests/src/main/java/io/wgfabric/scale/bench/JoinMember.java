@@ -18,7 +18,7 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.jgroups.JGroupsLog;
-import io.wgfabric.scale.agents.Membership;
+import io.wgfabric.scale.agents.JoinedNode;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -68,7 +68,7 @@ public final class JoinMember {
                     .join()
                     .text();
             if (System.getProperty("bench.topology", "hub").equals("hub")) {
-                JoinRequest first = new JoinRequests(token).next(Membership.endpoints(1, FIRST_PORT));
+                JoinRequest first = new JoinRequests(token).next(JoinedNode.endpoints(1, FIRST_PORT));
                 NodeId hub = fabric.admission()
                         .join(first, "127.0.0.1")
                         .toCompletableFuture()

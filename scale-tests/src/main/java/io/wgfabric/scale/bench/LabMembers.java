@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** Members in network namespaces, as a client on one more host sees them: a {@link Probe} or a {@link Writer}. */
+/** Members in network namespaces, as a client on one more host sees them: a {@link OutageProbe} or a {@link Writer}. */
 final class LabMembers {
     private static final long FRESH_NANOS = 300_000_000;
 
@@ -23,7 +23,7 @@ final class LabMembers {
     LabMembers(Members members, Class<?> client) {
         this.members = members;
         count = members.fronts().size();
-        writers = client == Probe.class ? count : 1;
+        writers = client == OutageProbe.class ? count : 1;
         LabHost host = members.cluster.network().add("client", "10.77.9.9");
         Links.giveUpSoon(host);
         log = new ProbeLog(host.log(), count);

@@ -5,11 +5,11 @@ import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
+import io.wgfabric.agent.wireguard.IpRoute;
 import io.wgfabric.agent.wireguard.Plan;
 import io.wgfabric.agent.wireguard.PlaneKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.Reconciler;
-import io.wgfabric.agent.wireguard.Route;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
@@ -303,9 +303,9 @@ public class Parts {
                 there.put(key, new ActualPeer(own4And6, endpoint, 0, NOW, 1, 1));
             }
             desired = new DesiredNetwork(addresses, POOLS, DesiredNetwork.DEFAULT_MTU, own, null, wanted);
-            Map<Prefix, Route> routes = Map.of(
-                    POOLS.get(0), new Route(POOLS.get(0), addresses.get(0)),
-                    POOLS.get(1), new Route(POOLS.get(1), addresses.get(1)));
+            Map<Prefix, IpRoute> routes = Map.of(
+                    POOLS.get(0), new IpRoute(POOLS.get(0), addresses.get(0)),
+                    POOLS.get(1), new IpRoute(POOLS.get(1), addresses.get(1)));
             ActualPlane main = new ActualPlane(
                     true,
                     true,

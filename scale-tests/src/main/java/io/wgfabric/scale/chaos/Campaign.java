@@ -2,7 +2,7 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.Replication;
+import io.wgfabric.javalin.server.LogOpener;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.Jvm;
@@ -48,7 +48,7 @@ final class Campaign implements AutoCloseable {
     private final long began = System.nanoTime();
     final Quorum cluster;
     final Ledger ledger = new Ledger();
-    final Outages outages;
+    final WriteGaps outages;
     final Workload workload;
     final Auditor auditor;
     final Verification verification;
@@ -72,8 +72,8 @@ final class Campaign implements AutoCloseable {
         this.summaries = summaries;
         System.out.println("==> " + name + ": seed " + seed);
         Packages.provide(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
-        String snapshots = "-D" + Replication.SNAPSHOT_ENTRIES + "="
-                + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
+        String snapshots =
+                "-D" + LogOpener.SNAPSHOT_ENTRIES + "=" + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
         cluster = new Quorum(FabricCluster.of(machines, 0)
                 .on(FabricCluster.Engine.NETNS)
                 .withoutTunnels()
@@ -84,7 +84,7 @@ final class Campaign implements AutoCloseable {
             Links.shrinkBuffers(host);
             Clocks.give(host);
         }
-        outages = new Outages(() -> faults.get());
+        outages = new WriteGaps(() -> faults.get());
         workload = new Workload(cluster, ledger, outages, seed, planned, pause);
         auditor = new Auditor(cluster, ledger, seed + 1);
         verification = new Verification(cluster, ledger, workload, auditor);

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.simulation.history.CheckResult;
 import io.wgfabric.simulation.history.Checker;
 import io.wgfabric.simulation.history.History;
 import io.wgfabric.simulation.history.Model;
 import io.wgfabric.simulation.history.Operation;
-import io.wgfabric.simulation.history.Verdict;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,12 +38,12 @@ final class Histories<S, I, O> {
         for (Map.Entry<String, History<I, O>> part : parts.entrySet()) {
             List<Operation<I, O>> history = part.getValue().operations();
             operations += history.size();
-            Verdict<I, O> verdict = Checker.check(model, history, BUDGET);
-            if (verdict instanceof Verdict.Violated<I, O> violated) {
+            CheckResult<I, O> verdict = Checker.check(model, history, BUDGET);
+            if (verdict instanceof CheckResult.Violated<I, O> violated) {
                 violation.accept("not linearizable: " + kind + " " + part.getKey() + "\n  possible up to: "
                         + lines(violated.order()) + "\n  then one of: " + lines(violated.stuck()) + "\n  of: "
                         + lines(history));
-            } else if (verdict instanceof Verdict.Undecided<I, O>) {
+            } else if (verdict instanceof CheckResult.Undecided<I, O>) {
                 undecided++;
             }
         }

@@ -10,7 +10,7 @@ import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
 import io.wgfabric.simulation.history.AddressLease;
 import io.wgfabric.simulation.history.CountedToken;
-import io.wgfabric.simulation.history.Membership;
+import io.wgfabric.simulation.history.NodeLife;
 import io.wgfabric.simulation.history.Operation;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -145,7 +145,7 @@ final class Intents {
             boolean joined = use instanceof CountedToken.Done;
             if (joined) {
                 ledger.nodeHistories.add(
-                        key, Operation.of("join", invoked, returned, Membership.Ask.JOIN, Membership.Answer.DONE));
+                        key, Operation.of("join", invoked, returned, NodeLife.Ask.JOIN, NodeLife.Answer.DONE));
             }
             String fixed = token.address();
             if (fixed != null && (joined || taken)) {
@@ -189,7 +189,7 @@ final class Intents {
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
             ledger.tokenHistories.add(token.key(), Operation.indeterminate(key, invoked, new CountedToken.Use(key)));
-            ledger.nodeHistories.add(key, Operation.indeterminate("join", invoked, Membership.Ask.JOIN));
+            ledger.nodeHistories.add(key, Operation.indeterminate("join", invoked, NodeLife.Ask.JOIN));
             if (token.address() != null) {
                 ledger.addressHistories.add(
                         token.address(), Operation.indeterminate("join", invoked, new AddressLease.Take(key)));
@@ -237,7 +237,7 @@ final class Intents {
     }
 
     /** @param ask one of those that change a member */
-    record ChangeNode(String key, NodeFact node, Membership.Ask ask) implements Intent {
+    record ChangeNode(String key, NodeFact node, NodeLife.Ask ask) implements Intent {
         @Override
         public Request request() {
             String path = "/v1/nodes/" + node.id();
@@ -259,7 +259,7 @@ final class Intents {
          * may be gone.
          */
         private boolean isOfNow(Answer answer) {
-            return ask != Membership.Ask.REMOVE && answer.slug().equals("node-unknown");
+            return ask != NodeLife.Ask.REMOVE && answer.slug().equals("node-unknown");
         }
 
         @Override
@@ -277,17 +277,17 @@ final class Intents {
                 ledger.nodeHistories.add(node.name(), Operation.indeterminate(ask.name(), invoked, ask));
                 ledger.nodeHistories.add(
                         node.name(),
-                        Operation.of(ask.name(), invoked, returned, Membership.Ask.LOOK, Membership.Answer.UNKNOWN));
+                        Operation.of(ask.name(), invoked, returned, NodeLife.Ask.LOOK, NodeLife.Answer.UNKNOWN));
                 return;
             }
-            Membership.Answer outcome = outcome(answer);
+            NodeLife.Answer outcome = outcome(answer);
             if (outcome == null) {
                 ledger.violation("a change was refused: " + answer);
                 return;
             }
             ledger.nodeHistories.add(node.name(), Operation.of(ask.name(), invoked, returned, ask, outcome));
-            if (ask == Membership.Ask.REMOVE
-                    && outcome == Membership.Answer.DONE
+            if (ask == NodeLife.Ask.REMOVE
+                    && outcome == NodeLife.Answer.DONE
                     && node.token().address() != null) {
                 ledger.addressHistories.add(
                         node.token().address(),
@@ -300,13 +300,13 @@ final class Intents {
             }
         }
 
-        private static Membership.@Nullable Answer outcome(Answer answer) {
+        private static NodeLife.@Nullable Answer outcome(Answer answer) {
             if (answer.ok()) {
-                return Membership.Answer.DONE;
+                return NodeLife.Answer.DONE;
             }
             return switch (answer.slug()) {
-                case "node-unknown" -> Membership.Answer.UNKNOWN;
-                case "node-wrong-state" -> Membership.Answer.WRONG_STATE;
+                case "node-unknown" -> NodeLife.Answer.UNKNOWN;
+                case "node-wrong-state" -> NodeLife.Answer.WRONG_STATE;
                 default -> null;
             };
         }
@@ -314,7 +314,7 @@ final class Intents {
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
             ledger.nodeHistories.add(node.name(), Operation.indeterminate(ask.name(), invoked, ask));
-            if (ask == Membership.Ask.REMOVE && node.token().address() != null) {
+            if (ask == NodeLife.Ask.REMOVE && node.token().address() != null) {
                 ledger.addressHistories.add(
                         node.token().address(),
                         Operation.indeterminate("remove", invoked, new AddressLease.GiveBack(node.name())));

@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.simulation.history.AddressLease;
 import io.wgfabric.simulation.history.CountedToken;
 import io.wgfabric.simulation.history.FirstAnswer;
-import io.wgfabric.simulation.history.Membership;
+import io.wgfabric.simulation.history.NodeLife;
 import io.wgfabric.simulation.history.Operation;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,8 +43,8 @@ final class Ledger {
 
     final Histories<CountedToken.Token, CountedToken.Ask, CountedToken.Answer> tokenHistories =
             new Histories<>("token", new CountedToken());
-    final Histories<Membership.State, Membership.Ask, Membership.Answer> nodeHistories =
-            new Histories<>("node", new Membership());
+    final Histories<NodeLife.State, NodeLife.Ask, NodeLife.Answer> nodeHistories =
+            new Histories<>("node", new NodeLife());
     final Histories<AddressLease.Lease, AddressLease.Ask, AddressLease.Answer> addressHistories =
             new Histories<>("address", new AddressLease());
     final Histories<String, String, String> answerHistories = new Histories<>("request", new FirstAnswer());

@@ -86,7 +86,7 @@ final class Nemesis {
     private final Semaphore membership = new Semaphore(1);
     private final Map<String, Integer> counts = new TreeMap<>();
     private final Thread thread = new Thread(this::run, "chaos-nemesis");
-    private volatile @Nullable Outages outages;
+    private volatile @Nullable WriteGaps outages;
     private volatile boolean stopped;
 
     /** @param length the length of the whole run */
@@ -99,7 +99,7 @@ final class Nemesis {
         thread.setDaemon(true);
     }
 
-    void start(Outages told) {
+    void start(WriteGaps told) {
         outages = told;
         thread.start();
     }
@@ -319,7 +319,7 @@ final class Nemesis {
 
     /** Tells whether a majority is up and connected. */
     private void health() {
-        Outages told = outages;
+        WriteGaps told = outages;
         if (told == null) {
             return;
         }

@@ -12,7 +12,7 @@ import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.history.CountedToken;
-import io.wgfabric.simulation.history.Membership;
+import io.wgfabric.simulation.history.NodeLife;
 import io.wgfabric.simulation.history.Operation;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
@@ -58,7 +58,7 @@ final class Workload {
 
     private final Quorum cluster;
     private final Ledger ledger;
-    private final Outages outages;
+    private final WriteGaps outages;
     private final Asker asker;
     private final long seed;
     private final long pauseNanos;
@@ -81,7 +81,7 @@ final class Workload {
      * @param planned how long it will run, which spreads the tokens that it may make
      * @param pause the pause of a client between two requests
      */
-    Workload(Quorum cluster, Ledger ledger, Outages outages, long seed, Duration planned, Duration pause) {
+    Workload(Quorum cluster, Ledger ledger, WriteGaps outages, long seed, Duration planned, Duration pause) {
         this.cluster = cluster;
         this.ledger = ledger;
         this.outages = outages;
@@ -187,13 +187,13 @@ final class Workload {
         }
     }
 
-    private Membership.Ask changeOf(Random random) {
+    private NodeLife.Ask changeOf(Random random) {
         int removals = liveNodes() > NODES_MANY ? 80 : 35;
         int dice = random.nextInt(100);
         if (dice < removals) {
-            return Membership.Ask.REMOVE;
+            return NodeLife.Ask.REMOVE;
         }
-        return random.nextBoolean() ? Membership.Ask.QUARANTINE : Membership.Ask.RELEASE;
+        return random.nextBoolean() ? NodeLife.Ask.QUARANTINE : NodeLife.Ask.RELEASE;
     }
 
     private String name(String kind) {
@@ -269,7 +269,7 @@ final class Workload {
             synchronized (liveNodes) {
                 liveNodes.add(fact);
             }
-        } else if (intent instanceof ChangeNode change && change.ask() == Membership.Ask.REMOVE) {
+        } else if (intent instanceof ChangeNode change && change.ask() == NodeLife.Ask.REMOVE) {
             synchronized (liveNodes) {
                 // Some nodes are kept here: then others ask about a node that has gone.
                 if (answer.ok() ? change.node().id().hashCode() % 3 != 0 : true) {
@@ -364,16 +364,16 @@ final class Workload {
 
     /** @param row the row of the node, or of another node if this one has none */
     void nodeSeen(NodeFact node, JsonNode row, long invoked, long returned) {
-        Membership.Answer seen = Membership.Answer.UNKNOWN;
+        NodeLife.Answer seen = NodeLife.Answer.UNKNOWN;
         if (row.path("id").asString("").equals(node.id())) {
             boolean quarantined = row.path("status").asString("").equals("quarantined");
-            seen = quarantined ? Membership.Answer.SEEN_QUARANTINED : Membership.Answer.SEEN_ACTIVE;
+            seen = quarantined ? NodeLife.Answer.SEEN_QUARANTINED : NodeLife.Answer.SEEN_ACTIVE;
             String address = row.path("addresses").path(0).asString("");
             if (!address.equals(node.address())) {
                 ledger.violation("node " + node.id() + " has " + address + " and was given " + node.address());
             }
         }
-        ledger.nodeHistories.add(node.name(), Operation.of("look", invoked, returned, Membership.Ask.LOOK, seen));
+        ledger.nodeHistories.add(node.name(), Operation.of("look", invoked, returned, NodeLife.Ask.LOOK, seen));
     }
 
     private void lookAtStatus(FabricNode host) {

@@ -13,7 +13,7 @@ import org.HdrHistogram.HistogramIterationValue;
 final class PercentilePlot {
     private static final double WIDTH = 520;
     private static final double HEIGHT = 250;
-    private static final Frame FRAME = new Frame(56, 24, 504, 206);
+    private static final PlotArea FRAME = new PlotArea(56, 24, 504, 206);
     private static final double[] PERCENTILES = {50, 90, 99, 99.9, 99.99, 99.999};
     private static final int ROWS = 5;
     private static final int POINTS_PER_HALF = 20;
@@ -28,7 +28,7 @@ final class PercentilePlot {
         Figures.TimeUnit unit = Figures.TimeUnit.of(slowest);
         Axis axis = Axis.to(slowest / unit.micros(), ROWS);
         double nines = Math.max(1, Math.log10(Math.max(1.0, (double) histogram.getTotalCount())));
-        Markup out = Frame.begin(WIDTH, HEIGHT, "latency of " + name + " over percentiles");
+        Markup out = PlotArea.begin(WIDTH, HEIGHT, "latency of " + name + " over percentiles");
         FRAME.rows(out, axis);
         out.leaf("text", unit.text(), "class", "tick end", "x", FRAME.left() - 8, "y", FRAME.top() - 10);
         FRAME.column(out, 0, "0");

@@ -13,14 +13,14 @@ final class ReachPlot {
     private static final int LONGEST_LABEL = 18;
     private static final double GAP_FROM = 4;
 
-    private final Reach reach;
+    private final ReachMatrix reach;
     private final String id;
     private final int size;
     private final double cell;
     private final double gap;
     private final double margin;
 
-    private ReachPlot(Reach reach, String id) {
+    private ReachPlot(ReachMatrix reach, String id) {
         this.reach = reach;
         this.id = id;
         size = reach.names().size();
@@ -34,7 +34,7 @@ final class ReachPlot {
     }
 
     /** @param id the id of this grid within its page */
-    static String of(Reach reach, String id) {
+    static String of(ReachMatrix reach, String id) {
         return new ReachPlot(reach, id).draw();
     }
 
@@ -44,7 +44,7 @@ final class ReachPlot {
 
     private String draw() {
         double side = margin + size * cell + 8;
-        Markup out = Frame.begin(side, side, reach.failures() + " of " + reach.pairs() + " pairs fail");
+        Markup out = PlotArea.begin(side, side, reach.failures() + " of " + reach.pairs() + " pairs fail");
         out.open("defs");
         pattern(out, "good");
         pattern(out, "bad");

@@ -34,8 +34,8 @@ public final class RunReport {
     private final Instant started;
     private final long startNanos = System.nanoTime();
     private final Map<String, Series> series = new LinkedHashMap<>();
-    private final List<Event> events = new ArrayList<>();
-    private final Map<String, Reach> reach = new LinkedHashMap<>();
+    private final List<NodeEvent> events = new ArrayList<>();
+    private final Map<String, ReachMatrix> reach = new LinkedHashMap<>();
     private final List<Fact> headlines = new ArrayList<>();
     private final List<Fact> facts = new ArrayList<>();
 
@@ -62,19 +62,19 @@ public final class RunReport {
     }
 
     /** Records that something happened to a node just now. */
-    public void event(Event.Kind kind, String node) {
+    public void event(NodeEvent.Kind kind, String node) {
         event(elapsed(), kind, node);
     }
 
     /** @param at the time since the run began, see {@link #elapsed} */
-    public synchronized void event(Duration at, Event.Kind kind, String node) {
-        events.add(new Event(at, kind, node));
+    public synchronized void event(Duration at, NodeEvent.Kind kind, String node) {
+        events.add(new NodeEvent(at, kind, node));
     }
 
     /**
      * @param when the moment at which it was asked, such as {@code after the join}; one name has one matrix, the last
      */
-    public synchronized void reach(String when, Reach matrix) {
+    public synchronized void reach(String when, ReachMatrix matrix) {
         reach.put(when, matrix);
     }
 
@@ -94,7 +94,7 @@ public final class RunReport {
 
     /** Records the size of this machine and its software, under {@code machine}. */
     public synchronized void machine() {
-        facts.addAll(Machine.facts());
+        facts.addAll(Hardware.facts());
     }
 
     /**
@@ -105,7 +105,7 @@ public final class RunReport {
      * @throws IOException if the folder cannot be made or written
      */
     public Path write(Path folder) throws IOException {
-        Snapshot now = snapshot();
+        ReportData now = snapshot();
         Files.createDirectories(folder);
         for (Map.Entry<String, String> file : now.fileNames().entrySet()) {
             Histogram histogram = Objects.requireNonNull(now.series().get(file.getKey()));
@@ -114,7 +114,7 @@ public final class RunReport {
         Files.writeString(
                 folder.resolve(SUMMARY),
                 Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(Summary.of(now)) + "\n");
-        return Files.writeString(folder.resolve(PAGE), Page.of(now));
+        return Files.writeString(folder.resolve(PAGE), HtmlPage.of(now));
     }
 
     private static void writeHistogram(Path file, Histogram histogram) throws IOException {
@@ -123,9 +123,9 @@ public final class RunReport {
         }
     }
 
-    private synchronized Snapshot snapshot() {
+    private synchronized ReportData snapshot() {
         Map<String, Histogram> histograms = new LinkedHashMap<>();
         series.forEach((name, each) -> histograms.put(name, each.histogram()));
-        return new Snapshot(title, started, elapsed(), histograms, events, reach, headlines, facts);
+        return new ReportData(title, started, elapsed(), histograms, events, reach, headlines, facts);
     }
 }

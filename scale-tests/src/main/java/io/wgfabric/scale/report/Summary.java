@@ -45,7 +45,7 @@ record Summary(
             @Nullable String text,
             String unit) {}
 
-    static Summary of(Snapshot run) {
+    static Summary of(ReportData run) {
         return new Summary(
                 run.title(),
                 run.started(),
@@ -66,7 +66,7 @@ record Summary(
                 figures(run));
     }
 
-    private static List<Latency> latencies(Snapshot run) {
+    private static List<Latency> latencies(ReportData run) {
         List<Latency> latencies = new ArrayList<>();
         Map<String, String> files = run.fileNames();
         run.series().forEach((name, histogram) -> {
@@ -88,10 +88,10 @@ record Summary(
         return histogram.getValueAtPercentile(percentile) / 1e3;
     }
 
-    private static List<Step> steps(Snapshot run) {
+    private static List<Step> steps(ReportData run) {
         List<Step> steps = new ArrayList<>();
-        for (Event.Kind kind : Event.Kind.values()) {
-            List<Event> taken = run.steps(kind);
+        for (NodeEvent.Kind kind : NodeEvent.Kind.values()) {
+            List<NodeEvent> taken = run.steps(kind);
             if (!taken.isEmpty() && kind.isStep()) {
                 steps.add(new Step(
                         kind.text(),
@@ -103,7 +103,7 @@ record Summary(
         return steps;
     }
 
-    private static List<Figure> figures(Snapshot run) {
+    private static List<Figure> figures(ReportData run) {
         List<Fact> all = new ArrayList<>(run.headlines());
         all.addAll(run.facts());
         return all.stream()

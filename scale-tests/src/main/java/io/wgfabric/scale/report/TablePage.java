@@ -35,7 +35,7 @@ public final class TablePage {
             }
             out.close().close().close();
         }
-        return Page.document(title, out.toString());
+        return HtmlPage.document(title, out.toString());
     }
 
     /** @param largest 0 for a cell without a bar */

@@ -18,24 +18,24 @@ final class TimeLinePlot {
     private static final int COLUMNS = 10;
 
     /** A mark's label in one of the rows above the plot; row -1 has none. */
-    private record Label(Event mark, double x, int row, boolean before) {}
+    private record Label(NodeEvent mark, double x, int row, boolean before) {}
 
-    private final Snapshot run;
+    private final ReportData run;
     private final Axis time;
     private final List<Label> labels;
-    private final Frame frame;
+    private final PlotArea frame;
 
-    private TimeLinePlot(Snapshot run) {
+    private TimeLinePlot(ReportData run) {
         this.run = run;
-        List<Event> events = run.events();
+        List<NodeEvent> events = run.events();
         time = Axis.to(events.isEmpty() ? 0 : events.get(events.size() - 1).seconds(), COLUMNS);
         labels = labels();
         int rows = labels.stream().mapToInt(label -> label.row() + 1).max().orElse(0);
         double top = FIRST_ROW + rows * MARK_ROW;
-        frame = new Frame(LEFT, top, RIGHT, top + AREA);
+        frame = new PlotArea(LEFT, top, RIGHT, top + AREA);
     }
 
-    static String of(Snapshot run) {
+    static String of(ReportData run) {
         return new TimeLinePlot(run).draw();
     }
 
@@ -43,7 +43,7 @@ final class TimeLinePlot {
     private List<Label> labels() {
         double[] ends = new double[MAX_MARK_ROWS];
         List<Label> placed = new ArrayList<>();
-        for (Event mark : run.marks()) {
+        for (NodeEvent mark : run.marks()) {
             double x = LEFT + time.at(mark.seconds()) * (RIGHT - LEFT);
             double width = text(mark).length() * CHARACTER;
             boolean before = x + width > RIGHT;
@@ -61,18 +61,18 @@ final class TimeLinePlot {
         return placed;
     }
 
-    private static String text(Event mark) {
+    private static String text(NodeEvent mark) {
         return mark.node() + " " + mark.kind().text();
     }
 
     private String draw() {
         int most = 0;
-        List<Event.Kind> kinds = kinds(run);
-        for (Event.Kind kind : kinds) {
+        List<NodeEvent.Kind> kinds = kinds(run);
+        for (NodeEvent.Kind kind : kinds) {
             most = Math.max(most, run.steps(kind).size());
         }
         Axis count = Axis.to(most, ROWS);
-        Markup out = Frame.begin(WIDTH, frame.bottom() + BELOW, "nodes over time");
+        Markup out = PlotArea.begin(WIDTH, frame.bottom() + BELOW, "nodes over time");
         frame.rows(out, count);
         time.ticks().forEach(tick -> frame.column(out, time.at(tick), time.label(tick)));
         out.leaf("text", "seconds", "class", "tick middle", "x", frame.x(0.5), "y", frame.bottom() + BELOW - 6);
@@ -86,9 +86,9 @@ final class TimeLinePlot {
     }
 
     /** Returns the steps that some node took, in the order of their curves' colours. */
-    static List<Event.Kind> kinds(Snapshot run) {
-        List<Event.Kind> kinds = new ArrayList<>();
-        for (Event.Kind kind : Event.Kind.values()) {
+    static List<NodeEvent.Kind> kinds(ReportData run) {
+        List<NodeEvent.Kind> kinds = new ArrayList<>();
+        for (NodeEvent.Kind kind : NodeEvent.Kind.values()) {
             if (kind.isStep() && !run.steps(kind).isEmpty()) {
                 kinds.add(kind);
             }
@@ -97,7 +97,7 @@ final class TimeLinePlot {
     }
 
     /** Returns a line that goes up by one with each event; those within half a pixel are drawn as one. */
-    private String steps(List<Event> events, Axis count) {
+    private String steps(List<NodeEvent> events, Axis count) {
         StringBuilder line =
                 new StringBuilder("M" + Markup.coordinate(frame.left()) + " " + Markup.coordinate(frame.bottom()));
         for (int i = 0; i < events.size(); i++) {
@@ -119,7 +119,7 @@ final class TimeLinePlot {
         out.leaf(
                 "title",
                 text(label.mark()) + " at " + Figures.number(label.mark().seconds()) + " s");
-        String kind = label.mark().kind() == Event.Kind.KILLED ? "mark bad" : "mark";
+        String kind = label.mark().kind() == NodeEvent.Kind.KILLED ? "mark bad" : "mark";
         out.empty("line", "class", kind, "x1", x, "x2", x, "y1", top - 10, "y2", frame.bottom());
         if (label.row() >= 0) {
             out.leaf(

@@ -99,14 +99,14 @@ final class AttackersTest {
         ControlClient admin = managers.operator();
         String token = managers.createToken(Role.PEER, 0).text();
         Histogram joins = new Histogram(3);
-        List<Membership> joined = new ArrayList<>();
+        List<JoinedNode> joined = new ArrayList<>();
         for (int i = 0; i < JOINS; i++) {
             String name = attacker.replaceAll("\\W", "") + "-" + i;
             int number = i;
             time(
                     joins,
                     () -> joined.add(
-                            Membership.join(name, token, managers.apis(), Membership.endpoints(number, 1_000), false)));
+                            JoinedNode.join(name, token, managers.apis(), JoinedNode.endpoints(number, 1_000), false)));
         }
         Histogram requests = new Histogram(3);
         int answered = 0;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.scale.report.Event;
+import io.wgfabric.scale.report.NodeEvent;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -181,11 +181,11 @@ final class LightAgentsTest {
         long start = System.nanoTime();
         for (int number : killed) {
             managers.managers().get(number).local().process().destroyForcibly().waitFor();
-            report.event(Event.Kind.KILLED, "m" + (number + 1));
+            report.event(NodeEvent.Kind.KILLED, "m" + (number + 1));
         }
         for (int number : killed) {
             managers.managers().get(number).resume();
-            report.event(Event.Kind.RESTARTED, "m" + (number + 1));
+            report.event(NodeEvent.Kind.RESTARTED, "m" + (number + 1));
         }
         List<String> apis = managers.apis();
         List<String> living = IntStream.range(0, MANAGERS)

@@ -114,7 +114,7 @@ final class SiegeTest {
         Series decided = report.series("an admin decides");
         Series acknowledged = report.series("a node moves: acknowledged");
         Series heard = report.series("a node moves: until each agent has heard of it");
-        Membership member = fleet.agents().get(0).membership();
+        JoinedNode member = fleet.agents().get(0).membership();
         ControlClient client = new ControlClient(member.tls(), managers.apis(), null);
         long next = System.nanoTime();
         while (System.nanoTime() < end) {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.scale.report.Event;
-import io.wgfabric.scale.report.Reach;
+import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.ReachMatrix;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -99,13 +99,18 @@ final class ScaleTest {
     private void record(String kind, FabricNode peer) {
         JoinTimes times = peer.joinTimes();
         Duration start = Duration.between(began, peer.started());
-        step(kind + ": process start → certificate", Event.Kind.JOINED, peer, start, times.admitted());
-        step(kind + ": process start → first handshake", Event.Kind.FIRST_HANDSHAKE, peer, start, times.handshake());
-        step(kind + ": process start → first ping", Event.Kind.FIRST_PING, peer, start, times.ping());
-        report.event(start, Event.Kind.STARTED, peer.name());
+        step(kind + ": process start → certificate", NodeEvent.Kind.JOINED, peer, start, times.admitted());
+        step(
+                kind + ": process start → first handshake",
+                NodeEvent.Kind.FIRST_HANDSHAKE,
+                peer,
+                start,
+                times.handshake());
+        step(kind + ": process start → first ping", NodeEvent.Kind.FIRST_PING, peer, start, times.ping());
+        report.event(start, NodeEvent.Kind.STARTED, peer.name());
     }
 
-    private void step(String series, Event.Kind kind, FabricNode peer, Duration start, Duration took) {
+    private void step(String series, NodeEvent.Kind kind, FabricNode peer, Duration start, Duration took) {
         report.series(series).record(took);
         report.event(start.plus(took), kind, peer.name());
     }
@@ -113,7 +118,7 @@ final class ScaleTest {
     private Reachability assertAllReached(String when, int nodes) {
         Reachability mesh = fabric.awaitMesh();
         List<String> names = List.copyOf(mesh.nodes().keySet());
-        Reach.Builder matrix = Reach.of(names);
+        ReachMatrix.Builder matrix = ReachMatrix.of(names);
         for (String from : names) {
             for (String to : names) {
                 if (!from.equals(to) && !mesh.reaches(from, to)) {
@@ -173,7 +178,7 @@ final class ScaleTest {
     private FabricNode killLeader() {
         FabricNode leader = fabric.leader();
         leader.kill();
-        report.event(Event.Kind.KILLED, leader.name());
+        report.event(NodeEvent.Kind.KILLED, leader.name());
         long killed = System.nanoTime();
         fabric.createToken(Role.PEER, 1);
         report.series("leader killed → a token is created").recordSince(killed);
@@ -182,7 +187,7 @@ final class ScaleTest {
 
     private void restart(FabricNode manager) {
         long start = System.nanoTime();
-        report.event(Event.Kind.RESTARTED, manager.name());
+        report.event(NodeEvent.Kind.RESTARTED, manager.name());
         manager.restart();
         report.series("killed manager's start → it serves").recordSince(start);
     }
@@ -213,7 +218,7 @@ final class ScaleTest {
             try (Flow flow = Story.traffic(rotated, other)) {
                 flow.awaitAnswers(1);
                 long start = System.nanoTime();
-                report.event(Event.Kind.ROTATED, rotated.name());
+                report.event(NodeEvent.Kind.ROTATED, rotated.name());
                 fabric.rotate(rotated);
                 report.series("rotation: asked → all have both new keys").recordSince(start);
                 assertEquals(0, flow.during(() -> {}).lost(), "across the rotation");
@@ -227,7 +232,7 @@ final class ScaleTest {
         JoinToken token = fabric.createToken(Role.PEER, 5);
         List<String> members = fabric.ask("node", "list").findValuesAsString("id");
         JsonNode revoked = fabric.ask("token", "revoke", token.id());
-        report.event(Event.Kind.REVOKED, "a token");
+        report.event(NodeEvent.Kind.REVOKED, "a token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException refused = assertThrows(LabException.class, () -> fabric.addPeer(token));
         assertTrue(refused.line().contains("was revoked"), refused.line());

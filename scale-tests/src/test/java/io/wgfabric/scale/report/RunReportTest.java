@@ -94,11 +94,12 @@ class RunReportTest {
     @Test
     void whatNodesAreCalledIsTextAndNothingElse() throws IOException {
         RunReport report = new RunReport(HOSTILE);
-        report.event(Event.Kind.JOINED, HOSTILE);
-        report.event(Event.Kind.KILLED, HOSTILE);
+        report.event(NodeEvent.Kind.JOINED, HOSTILE);
+        report.event(NodeEvent.Kind.KILLED, HOSTILE);
         report.series(HOSTILE).record(Duration.ofMillis(3));
         report.reach(
-                HOSTILE, Reach.of(List.of(HOSTILE, "b")).failed(HOSTILE, "b").build());
+                HOSTILE,
+                ReachMatrix.of(List.of(HOSTILE, "b")).failed(HOSTILE, "b").build());
         report.headline(HOSTILE, 1, HOSTILE);
         report.fact(HOSTILE, HOSTILE, HOSTILE);
 
@@ -136,8 +137,8 @@ class RunReportTest {
 
         RunReport empty = new RunReport("series and matrix without content");
         empty.series("never");
-        empty.reach("of nobody", Reach.of(List.of()).build());
-        empty.reach("of one", Reach.of(List.of("m1")).build());
+        empty.reach("of nobody", ReachMatrix.of(List.of()).build());
+        empty.reach("of one", ReachMatrix.of(List.of("m1")).build());
 
         Document page = page(empty);
 
@@ -151,7 +152,7 @@ class RunReportTest {
         RunReport report = new RunReport("reach");
         report.reach(
                 "then",
-                Reach.of(List.of("a", "b", "c", "d"))
+                ReachMatrix.of(List.of("a", "b", "c", "d"))
                         .failed("a", "c")
                         .failed("a", "d")
                         .failed("c", "a")
@@ -175,10 +176,10 @@ class RunReportTest {
     @Test
     void theTimeLineHasACurveForEachStepAndALineForEachMark() throws IOException {
         RunReport report = new RunReport("time");
-        report.event(Duration.ofSeconds(4), Event.Kind.JOINED, "b");
-        report.event(Duration.ofSeconds(2), Event.Kind.JOINED, "a");
-        report.event(Duration.ofSeconds(1), Event.Kind.STARTED, "a");
-        report.event(Duration.ofSeconds(3), Event.Kind.KILLED, "m1");
+        report.event(Duration.ofSeconds(4), NodeEvent.Kind.JOINED, "b");
+        report.event(Duration.ofSeconds(2), NodeEvent.Kind.JOINED, "a");
+        report.event(Duration.ofSeconds(1), NodeEvent.Kind.STARTED, "a");
+        report.event(Duration.ofSeconds(3), NodeEvent.Kind.KILLED, "m1");
 
         Document page = page(report);
 
@@ -208,10 +209,12 @@ class RunReportTest {
         Series series = report.series("s");
         assertThrows(IllegalArgumentException.class, () -> series.record(Duration.ofNanos(-1)));
         assertThrows(IllegalArgumentException.class, () -> series.record(Series.LONGEST.plusNanos(1)));
-        assertThrows(IllegalArgumentException.class, () -> Reach.of(List.of("a", "a")));
+        assertThrows(IllegalArgumentException.class, () -> ReachMatrix.of(List.of("a", "a")));
         assertThrows(
-                IllegalArgumentException.class, () -> Reach.of(List.of("a")).failed("a", "b"));
+                IllegalArgumentException.class,
+                () -> ReachMatrix.of(List.of("a")).failed("a", "b"));
         assertThrows(
-                IllegalArgumentException.class, () -> Reach.of(List.of("a")).failed("a", "a"));
+                IllegalArgumentException.class,
+                () -> ReachMatrix.of(List.of("a")).failed("a", "a"));
     }
 }

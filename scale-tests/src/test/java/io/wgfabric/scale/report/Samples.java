@@ -33,22 +33,22 @@ final class Samples {
         for (int i = 0; i < names.size(); i++) {
             double joined = i * 0.45 + random.nextDouble();
             Duration began = millis(joined * 1e3);
-            report.event(began, Event.Kind.STARTED, names.get(i));
-            report.event(began.plusMillis(2_000 + random.nextInt(800)), Event.Kind.JOINED, names.get(i));
-            report.event(began.plusMillis(3_000 + random.nextInt(1_800)), Event.Kind.FIRST_HANDSHAKE, names.get(i));
-            report.event(began.plusMillis(3_600 + random.nextInt(4_000)), Event.Kind.FIRST_PING, names.get(i));
+            report.event(began, NodeEvent.Kind.STARTED, names.get(i));
+            report.event(began.plusMillis(2_000 + random.nextInt(800)), NodeEvent.Kind.JOINED, names.get(i));
+            report.event(began.plusMillis(3_000 + random.nextInt(1_800)), NodeEvent.Kind.FIRST_HANDSHAKE, names.get(i));
+            report.event(began.plusMillis(3_600 + random.nextInt(4_000)), NodeEvent.Kind.FIRST_PING, names.get(i));
         }
-        report.event(Duration.ofSeconds(64), Event.Kind.KILLED, "m1");
-        report.event(Duration.ofSeconds(66), Event.Kind.REVOKED, "token 4711");
-        report.event(Duration.ofSeconds(70), Event.Kind.ROTATED, "peer-7");
-        report.event(Duration.ofSeconds(83), Event.Kind.RESTARTED, "m1");
+        report.event(Duration.ofSeconds(64), NodeEvent.Kind.KILLED, "m1");
+        report.event(Duration.ofSeconds(66), NodeEvent.Kind.REVOKED, "token 4711");
+        report.event(Duration.ofSeconds(70), NodeEvent.Kind.ROTATED, "peer-7");
+        report.event(Duration.ofSeconds(83), NodeEvent.Kind.RESTARTED, "m1");
         for (int number = 1; number <= 8; number++) {
             Series series = report.series("series " + number + ": process start → first ping");
             for (int i = 0; i < Math.pow(4, number); i++) {
                 series.record(millis(number * 30 * Math.exp(random.nextGaussian() / 2)));
             }
         }
-        Reach.Builder late = Reach.of(names);
+        ReachMatrix.Builder late = ReachMatrix.of(names);
         names.stream().filter(name -> !name.equals("peer-40")).forEach(name -> late.failed("peer-40", name));
         report.reach(
                 "while m1 is dead",
@@ -67,10 +67,10 @@ final class Samples {
         List<String> names = names(2);
         Series series = report.series("join");
         for (int i = 0; i < names.size(); i++) {
-            report.event(Duration.ofSeconds(i), Event.Kind.JOINED, names.get(i));
+            report.event(Duration.ofSeconds(i), NodeEvent.Kind.JOINED, names.get(i));
             series.record(Duration.ofMillis(800 + 37L * i));
         }
-        report.reach("at the end", Reach.of(names).failed("m3", "peer-1").build());
+        report.reach("at the end", ReachMatrix.of(names).failed("m3", "peer-1").build());
         return report;
     }
 

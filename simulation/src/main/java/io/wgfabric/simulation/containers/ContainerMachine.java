@@ -60,7 +60,7 @@ final class ContainerMachine extends Machine {
     private final ReentrantLock turn = new ReentrantLock();
 
     private final GenericContainer<?> container;
-    private final Underlay underlay;
+    private final Bridge underlay;
     private final Address address;
     private volatile @Nullable OpenShell shell;
     private volatile int printedBefore;

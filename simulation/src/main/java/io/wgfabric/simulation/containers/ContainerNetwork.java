@@ -23,7 +23,7 @@ public final class ContainerNetwork extends Network {
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
     private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + NUMBER.incrementAndGet();
-    private final Underlay underlay = Underlay.create(id, Engine.labels(id));
+    private final Bridge underlay = Bridge.create(id, Engine.labels(id));
     private final List<ContainerMachine> machines = new ArrayList<>();
     private final String tag;
     private final boolean privileged;
@@ -77,7 +77,7 @@ public final class ContainerNetwork extends Network {
         return image(role, tag);
     }
 
-    Underlay underlay() {
+    Bridge underlay() {
         return underlay;
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.history;
 
-import io.wgfabric.simulation.history.Verdict.Linearizable;
-import io.wgfabric.simulation.history.Verdict.Undecided;
-import io.wgfabric.simulation.history.Verdict.Violated;
+import io.wgfabric.simulation.history.CheckResult.Linearizable;
+import io.wgfabric.simulation.history.CheckResult.Undecided;
+import io.wgfabric.simulation.history.CheckResult.Violated;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -90,7 +90,7 @@ public final class Checker<S, I, O> {
      *
      * @param budget how many times the model is asked at most
      */
-    public static <S, I, O> Verdict<I, O> check(
+    public static <S, I, O> CheckResult<I, O> check(
             Model<S, I, O> model, List<? extends Operation<I, O>> history, long budget) {
         return new Checker<>(model, List.copyOf(history)).search(budget);
     }
@@ -100,9 +100,9 @@ public final class Checker<S, I, O> {
      *
      * @param budget the budget for each key
      */
-    public static <S, I, O, K> Map<K, Verdict<I, O>> checkEach(
+    public static <S, I, O, K> Map<K, CheckResult<I, O>> checkEach(
             Model<S, I, O> model, History<I, O> history, Function<? super I, ? extends K> key, long budget) {
-        Map<K, Verdict<I, O>> verdicts = new LinkedHashMap<>();
+        Map<K, CheckResult<I, O>> verdicts = new LinkedHashMap<>();
         Map<K, List<Operation<I, O>>> parts = history.partition(key);
         parts.forEach((part, operations) -> verdicts.put(part, check(model, operations, budget)));
         return verdicts;
@@ -135,7 +135,7 @@ public final class Checker<S, I, O> {
         return first;
     }
 
-    private Verdict<I, O> search(long budget) {
+    private CheckResult<I, O> search(long budget) {
         S state = model.initial();
         BitSet done = new BitSet(operations.size());
         Set<Tried<S>> tried = new HashSet<>();

@@ -1,6 +1,7 @@
 package io.wgfabric.simulation.lab;
 
 import io.wgfabric.api.Address;
+import io.wgfabric.javalin.cli.TextTable;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
@@ -68,7 +69,7 @@ final class Report {
     List<String> checkLines() {
         TextTable table = new TextTable("CHECK", "RESULT", "MEASURED");
         checks().forEach(check -> table.row(check.name(), check.passed() ? "ok" : "FAILED", check.figure()));
-        return table.lines();
+        return table.toString().lines().toList();
     }
 
     /** Returns the nodes as a table. */
@@ -83,7 +84,7 @@ final class Report {
                     node.joinedIn().map(Times::text).orElse("-"),
                     node.state());
         }
-        return table.lines();
+        return table.toString().lines().toList();
     }
 
     /** Shows both tables, and whether all checks passed in the time of the lab. */

@@ -31,7 +31,7 @@ public final class Clocks {
     /** Lets the program of a machine go by that machine's clock from its next start on, where the library is there. */
     public static void give(LocalMachine machine) {
         set(machine, 0);
-        // What the library shared in a killed process keeps the next one with its number from starting.
+        // The shared memory of a killed process keeps the next one with its number from starting.
         String script = "rm -f /dev/shm/faketime_shm_$$ /dev/shm/sem.faketime_sem_$$; exec env \"$@\"";
         // The monotonic clock stays true, and waits, which go by it, are not converted.
         List<String> settings = List.of(

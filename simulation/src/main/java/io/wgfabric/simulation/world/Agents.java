@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class Agents {
     private static final int MOST = 3;
 
-    private final Fabric fabric;
+    private final FabricCallers fabric;
     private final List<SimulatedAgent> agents = new ArrayList<>();
     /** The netmap that each manager has published last, in this run of its process. */
     private final Map<String, Netmap> published = new HashMap<>();
     /** The right netmap of each revision. */
     private final Map<Long, Netmap> truths = new HashMap<>();
 
-    Agents(Fabric fabric) {
+    Agents(FabricCallers fabric) {
         this.fabric = fabric;
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.stack.Question;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ final class Director {
         SimulatedMember leader = world.leader();
         if (leader != null) {
             String target = dice.nextBoolean() ? null : world.pick(dice).id();
-            leader.run(0, dice, process -> process.offer(new Event.Transfer(target)));
+            leader.run(0, dice, process -> process.offer(new RaftEvent.Transfer(target)));
             world.step(leader, fuse(dice), dice);
         }
     }

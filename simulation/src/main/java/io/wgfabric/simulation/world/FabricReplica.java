@@ -8,11 +8,11 @@ import java.util.function.Supplier;
 /** The real machine and codec, used as in {@code ReplicatedFabric}. */
 final class FabricReplica implements WorldReplica {
     private final String member;
-    private final Fabric fabric;
+    private final FabricCallers fabric;
     private final RaftChecker raft;
     private State state = State.empty();
 
-    FabricReplica(String member, Fabric fabric, RaftChecker raft) {
+    FabricReplica(String member, FabricCallers fabric, RaftChecker raft) {
         this.member = member;
         this.fabric = fabric;
         this.raft = raft;
@@ -20,7 +20,7 @@ final class FabricReplica implements WorldReplica {
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        Fabric.Decoded decoded = fabric.decode(command);
+        FabricCallers.Decoded decoded = fabric.decode(command);
         Machine.Result result = Machine.apply(state, decoded.envelope(), decoded.fingerprint());
         byte[] answer = fabric.checker().applied(index, decoded.envelope(), state, result);
         state = result.state();

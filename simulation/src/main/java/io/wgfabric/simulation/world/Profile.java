@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Settings;
+import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.SnapshotPolicy;
 import java.util.EnumMap;
 import java.util.Map;
@@ -21,7 +21,7 @@ public record Profile(
         boolean whole,
         int members,
         int founders,
-        Settings settings,
+        RaftSettings settings,
         SnapshotPolicy snapshots,
         long segmentBytes,
         int chunkBytes,
@@ -40,7 +40,7 @@ public record Profile(
                 false,
                 members,
                 members,
-                new Settings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20),
+                new RaftSettings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20),
                 new SnapshotPolicy(1_000, 1 << 20, 0),
                 1 << 16,
                 1_000,
@@ -56,7 +56,7 @@ public record Profile(
         int members = 3 + random.nextInt(3);
         int founders = !whole && random.nextInt(4) == 0 ? 1 + random.nextInt(2) : 3 + random.nextInt(members - 2);
         // The timeout is mostly fixed, since many elections are wanted here.
-        Settings settings = new Settings(
+        RaftSettings settings = new RaftSettings(
                 100,
                 random.nextInt(4) == 0 ? 3 : 0,
                 20,

@@ -16,7 +16,7 @@ public final class Shrinker {
      * @param attempts the most runs to try
      */
     public static Scenario shrink(Scenario failing, int attempts) {
-        Run first = Simulation.run(failing);
+        RunResult first = Simulation.run(failing);
         if (first.violation() == null) {
             return failing;
         }
@@ -29,7 +29,7 @@ public final class Shrinker {
                 List<Action> rest = new ArrayList<>(left.subList(0, from));
                 rest.addAll(left.subList(Math.min(left.size(), from + part), left.size()));
                 tried++;
-                Run run = Simulation.run(failing.with(rest));
+                RunResult run = Simulation.run(failing.with(rest));
                 if (run.violation() != null) {
                     left = rest.subList(0, Math.min(rest.size(), run.steps()));
                     from -= part;

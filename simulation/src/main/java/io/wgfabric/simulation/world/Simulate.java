@@ -111,7 +111,7 @@ public final class Simulate {
         long seed = next.getAndIncrement();
         while (seed <= to && tally().violations() < MOST_VIOLATIONS) {
             Scenario scenario = Scenario.of(seed, Scenario.isWhole(seed), actions);
-            Run run = Simulation.run(scenario);
+            RunResult run = Simulation.run(scenario);
             count(run);
             if (run.violation() != null) {
                 explain(scenario, run);
@@ -122,7 +122,7 @@ public final class Simulate {
         }
     }
 
-    private synchronized void count(Run run) {
+    private synchronized void count(RunResult run) {
         tally = tally.plus(run);
     }
 
@@ -130,9 +130,9 @@ public final class Simulate {
         return tally;
     }
 
-    private void explain(Scenario scenario, Run run) {
+    private void explain(Scenario scenario, RunResult run) {
         Scenario shown = shrink ? Shrinker.shrink(scenario, SHRINK_ATTEMPTS) : scenario;
-        Run again = shrink ? Simulation.run(shown) : run;
+        RunResult again = shrink ? Simulation.run(shown) : run;
         String text = explanation(shown, again);
         synchronized (out) {
             out.println(text);
@@ -145,7 +145,7 @@ public final class Simulate {
     }
 
     /** Returns the seed, the violation, the trace hash, and the actions if they are few. */
-    static String explanation(Scenario scenario, Run run) {
+    static String explanation(Scenario scenario, RunResult run) {
         StringBuilder text = new StringBuilder();
         Throwable violation = run.violation();
         text.append(String.format(

@@ -3,16 +3,16 @@ package io.wgfabric.simulation.world;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Event;
 import io.wgfabric.jgroups.raft.Message;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.Restored;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.stack.Applier;
 import io.wgfabric.jgroups.stack.EffectRunner;
 import io.wgfabric.jgroups.stack.Frame;
+import io.wgfabric.jgroups.stack.FrameSender;
 import io.wgfabric.jgroups.stack.Mailbox;
-import io.wgfabric.jgroups.stack.Network;
 import io.wgfabric.jgroups.stack.Requests;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a member's process, from a start to its end: the classes of a real member put together as {@code Member}
  * does, but with one thread that the world lends. {@link #step} must agree with {@code RaftLoop}.
  */
-final class SimulatedProcess implements EffectRunner.Surroundings, Network {
+final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     private static final int MAILBOX = 256;
 
     private final SimulatedMember member;
@@ -101,7 +101,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, Network {
         effects.committed().clear();
         long written = carryOut(effects);
         if (written > 0) {
-            mailbox.offer(new Event.Persisted(written));
+            mailbox.offer(new RaftEvent.Persisted(written));
         }
     }
 
@@ -141,14 +141,14 @@ final class SimulatedProcess implements EffectRunner.Surroundings, Network {
         return clock;
     }
 
-    void offer(Event event) {
+    void offer(RaftEvent event) {
         mailbox.offer(event);
     }
 
     void receive(SimulatedNetwork.Flying flying) {
         Frame frame = flying.frame();
         if (frame instanceof Frame.Consensus consensus) {
-            mailbox.offer(new Event.Received(flying.from(), consensus.message()));
+            mailbox.offer(new RaftEvent.Received(flying.from(), consensus.message()));
         } else if (frame instanceof Frame.Datagram datagram) {
             clock.told(flying.from(), datagram);
         } else {
@@ -166,18 +166,18 @@ final class SimulatedProcess implements EffectRunner.Surroundings, Network {
 
     /** Does what the raft thread does with all waiting events. */
     void step() throws IOException {
-        List<Event> batch = new ArrayList<>();
+        List<RaftEvent> batch = new ArrayList<>();
         mailbox.drainTo(batch);
         Effects effects = core.step(member.now(), batch);
         observe(effects);
         long written = carryOut(effects);
         while (written > 0) {
-            effects = core.step(member.now(), List.of(new Event.Persisted(written)));
+            effects = core.step(member.now(), List.of(new RaftEvent.Persisted(written)));
             observe(effects);
             written = carryOut(effects);
         }
-        for (Event event : batch) {
-            if (event instanceof Event.SnapshotTaken) {
+        for (RaftEvent event : batch) {
+            if (event instanceof RaftEvent.SnapshotTaken) {
                 wal.compactTo(core.baseIndex());
             }
         }
@@ -347,7 +347,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, Network {
     }
 
     void connected(Set<String> members) {
-        mailbox.offer(new Event.Connected(new TreeSet<>(members)));
+        mailbox.offer(new RaftEvent.Connected(new TreeSet<>(members)));
     }
 
     @Override

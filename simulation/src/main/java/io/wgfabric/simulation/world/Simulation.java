@@ -21,7 +21,7 @@ public final class Simulation {
     private Simulation() {}
 
     /** Carries out all actions, then heals the world and waits until it has recovered. Never throws. */
-    public static Run run(Scenario scenario) {
+    public static RunResult run(Scenario scenario) {
         World world = null;
         Throwable violation = null;
         int steps = 0;
@@ -32,18 +32,19 @@ public final class Simulation {
                 steps++;
                 director.happen(action);
             }
-            new Recovery(world).await();
+            new Healing(world).await();
         } catch (RuntimeException | StackOverflowError e) {
             violation = e;
         }
         return result(scenario, world, steps, violation);
     }
 
-    private static Run result(Scenario scenario, @Nullable World world, int steps, @Nullable Throwable violation) {
+    private static RunResult result(
+            Scenario scenario, @Nullable World world, int steps, @Nullable Throwable violation) {
         if (world == null) {
-            return new Run(scenario.seed(), steps, 0, 0, 0, 0, 0, 0, 0, violation);
+            return new RunResult(scenario.seed(), steps, 0, 0, 0, 0, 0, 0, 0, violation);
         }
-        return new Run(
+        return new RunResult(
                 scenario.seed(),
                 steps,
                 world.now(),

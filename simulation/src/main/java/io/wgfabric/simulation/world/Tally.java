@@ -18,7 +18,7 @@ public record Tally(
         return new Tally(0, 0, 0, 0, 0, 0, 0, 0, 0);
     }
 
-    public Tally plus(Run run) {
+    public Tally plus(RunResult run) {
         return new Tally(
                 seeds + 1,
                 steps + run.steps(),

@@ -28,7 +28,7 @@ final class World {
     private final TreeMap<String, SimulatedMember> members = new TreeMap<>();
     private final Set<String> ids = new TreeSet<>();
     private final Configuration founders;
-    private final Fabric fabric;
+    private final FabricCallers fabric;
     private final Clients clients;
     private long now;
     private int crashes;
@@ -42,7 +42,7 @@ final class World {
         }
         founders = Configuration.of(voters);
         raft = new RaftChecker(Entry.configuration(1, 1, founders));
-        fabric = new Fabric(() -> WorldClock.truth(this), raft::hadOneVoter);
+        fabric = new FabricCallers(() -> WorldClock.truth(this), raft::hadOneVoter);
         clients = new Clients(this);
         for (int i = 0; i < profile.members(); i++) {
             add();
@@ -78,7 +78,7 @@ final class World {
         return raft;
     }
 
-    Fabric fabric() {
+    FabricCallers fabric() {
         return fabric;
     }
 

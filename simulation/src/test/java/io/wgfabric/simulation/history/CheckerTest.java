@@ -37,18 +37,18 @@ final class CheckerTest {
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static Verdict<Ask, Answer> check(Operation<Ask, Answer>... history) {
+    private static CheckResult<Ask, Answer> check(Operation<Ask, Answer>... history) {
         return Checker.check(new Register(), List.of(history), BUDGET);
     }
 
     @SafeVarargs
     private static void accepts(Operation<Ask, Answer>... history) {
-        assertInstanceOf(Verdict.Linearizable.class, check(history));
+        assertInstanceOf(CheckResult.Linearizable.class, check(history));
     }
 
     @SafeVarargs
     private static void rejects(Operation<Ask, Answer>... history) {
-        assertInstanceOf(Verdict.Violated.class, check(history));
+        assertInstanceOf(CheckResult.Violated.class, check(history));
     }
 
     @Test
@@ -159,17 +159,17 @@ final class CheckerTest {
     void aViolationShowsHowFarItWentAndWhatCouldNotFollow() {
         Operation<Ask, Answer> first = write("a", 0, 1, 7);
         Operation<Ask, Answer> stale = read("b", 2, 3, 0);
-        Verdict<Ask, Answer> verdict = check(first, stale);
-        assertEquals(new Verdict.Violated<>(List.of(first), List.of(stale)), verdict);
+        CheckResult<Ask, Answer> verdict = check(first, stale);
+        assertEquals(new CheckResult.Violated<>(List.of(first), List.of(stale)), verdict);
     }
 
     @Test
     void theOrderOfALinearizableHistoryIsOneThatTheModelAllows() {
         Random random = new Random(5);
         for (int round = 0; round < 200; round++) {
-            Verdict<Ask, Answer> verdict =
+            CheckResult<Ask, Answer> verdict =
                     Checker.check(new Register(), RegisterRuns.concurrent(random, 4, 30), BUDGET);
-            List<Operation<Ask, Answer>> order = ((Verdict.Linearizable<Ask, Answer>) verdict).order();
+            List<Operation<Ask, Answer>> order = ((CheckResult.Linearizable<Ask, Answer>) verdict).order();
             Register model = new Register();
             Long state = model.initial();
             for (Operation<Ask, Answer> each : order) {
@@ -186,13 +186,13 @@ final class CheckerTest {
             history.add(write("w" + i, 0, 1_000, i));
         }
         history.add(read("r", 1_001, 1_002, 99));
-        assertInstanceOf(Verdict.Undecided.class, Checker.check(new Register(), history, 10_000));
+        assertInstanceOf(CheckResult.Undecided.class, Checker.check(new Register(), history, 10_000));
     }
 
     @Test
     void longHistoriesOfAFewProcessesAreDecided() {
         List<Operation<Ask, Answer>> history = RegisterRuns.concurrent(new Random(1), 6, 20_000);
-        assertInstanceOf(Verdict.Linearizable.class, Checker.check(new Register(), history, 10_000_000));
+        assertInstanceOf(CheckResult.Linearizable.class, Checker.check(new Register(), history, 10_000_000));
     }
 
     @Test
@@ -214,10 +214,10 @@ final class CheckerTest {
                 return register.step(state, input.getValue(), output);
             }
         };
-        Map<String, Verdict<Map.Entry<String, Ask>, Answer>> verdicts =
+        Map<String, CheckResult<Map.Entry<String, Ask>, Answer>> verdicts =
                 Checker.checkEach(model, history, Map.Entry::getKey, BUDGET);
-        assertInstanceOf(Verdict.Violated.class, verdicts.get("x"));
-        assertInstanceOf(Verdict.Linearizable.class, verdicts.get("y"));
+        assertInstanceOf(CheckResult.Violated.class, verdicts.get("x"));
+        assertInstanceOf(CheckResult.Linearizable.class, verdicts.get("y"));
     }
 
     @Test
@@ -238,8 +238,8 @@ final class CheckerTest {
                 history = RegisterRuns.mutated(random, history);
             }
             boolean right = Exhaustive.isLinearizable(new Register(), history);
-            Verdict<Ask, Answer> verdict = Checker.check(new Register(), history, BUDGET);
-            assertEquals(right, verdict instanceof Verdict.Linearizable, "round " + round + ": " + history);
+            CheckResult<Ask, Answer> verdict = Checker.check(new Register(), history, BUDGET);
+            assertEquals(right, verdict instanceof CheckResult.Linearizable, "round " + round + ": " + history);
             violated += right ? 0 : 1;
         }
         assertTrue(violated > 300, "only " + violated + " of these histories were wrong: too few to learn from");
@@ -255,9 +255,9 @@ final class CheckerTest {
         int rejected = 0;
         for (int round = 0; round < 500; round++) {
             List<Operation<Ask, Answer>> history = RegisterRuns.concurrent(random, 4, 9);
-            assertInstanceOf(Verdict.Linearizable.class, Checker.check(new Register(), history, BUDGET));
+            assertInstanceOf(CheckResult.Linearizable.class, Checker.check(new Register(), history, BUDGET));
             List<Operation<Ask, Answer>> mutation = RegisterRuns.mutated(random, history);
-            if (Checker.check(new Register(), mutation, BUDGET) instanceof Verdict.Violated) {
+            if (Checker.check(new Register(), mutation, BUDGET) instanceof CheckResult.Violated) {
                 rejected++;
             } else {
                 assertTrue(Exhaustive.isLinearizable(new Register(), mutation), mutation.toString());

@@ -30,8 +30,8 @@ final class ModelsTest {
         judged(right, Checker.check(new CountedToken(), List.of(history), BUDGET));
     }
 
-    private static void judged(boolean right, Verdict<?, ?> verdict) {
-        Class<?> wanted = right ? Verdict.Linearizable.class : Verdict.Violated.class;
+    private static void judged(boolean right, CheckResult<?, ?> verdict) {
+        Class<?> wanted = right ? CheckResult.Linearizable.class : CheckResult.Violated.class;
         assertInstanceOf(wanted, verdict);
     }
 
@@ -174,33 +174,32 @@ final class ModelsTest {
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static void node(boolean right, Operation<Membership.Ask, Membership.Answer>... history) {
-        judged(right, Checker.check(new Membership(), List.of(history), BUDGET));
+    private static void node(boolean right, Operation<NodeLife.Ask, NodeLife.Answer>... history) {
+        judged(right, Checker.check(new NodeLife(), List.of(history), BUDGET));
     }
 
-    private static Operation<Membership.Ask, Membership.Answer> node(
-            long from, long to, Membership.Ask ask, Membership.Answer answer) {
+    private static Operation<NodeLife.Ask, NodeLife.Answer> node(
+            long from, long to, NodeLife.Ask ask, NodeLife.Answer answer) {
         return Operation.of("p" + from, from, to, ask, answer);
     }
 
     @Test
     void aRemovedNodeNeverComesBack() {
-        Operation<Membership.Ask, Membership.Answer> join = node(0, 1, Membership.Ask.JOIN, Membership.Answer.DONE);
-        Operation<Membership.Ask, Membership.Answer> remove =
-                node(2, 10, Membership.Ask.REMOVE, Membership.Answer.DONE);
-        node(true, join, remove, node(3, 4, Membership.Ask.QUARANTINE, Membership.Answer.DONE));
-        node(true, join, remove, node(11, 12, Membership.Ask.RELEASE, Membership.Answer.UNKNOWN));
-        node(false, join, remove, node(11, 12, Membership.Ask.LOOK, Membership.Answer.SEEN_ACTIVE));
-        node(false, join, remove, node(11, 12, Membership.Ask.REMOVE, Membership.Answer.DONE));
+        Operation<NodeLife.Ask, NodeLife.Answer> join = node(0, 1, NodeLife.Ask.JOIN, NodeLife.Answer.DONE);
+        Operation<NodeLife.Ask, NodeLife.Answer> remove = node(2, 10, NodeLife.Ask.REMOVE, NodeLife.Answer.DONE);
+        node(true, join, remove, node(3, 4, NodeLife.Ask.QUARANTINE, NodeLife.Answer.DONE));
+        node(true, join, remove, node(11, 12, NodeLife.Ask.RELEASE, NodeLife.Answer.UNKNOWN));
+        node(false, join, remove, node(11, 12, NodeLife.Ask.LOOK, NodeLife.Answer.SEEN_ACTIVE));
+        node(false, join, remove, node(11, 12, NodeLife.Ask.REMOVE, NodeLife.Answer.DONE));
     }
 
     @Test
     void twoQuarantinesOfOneStateAreRejected() {
         node(
                 false,
-                node(0, 1, Membership.Ask.JOIN, Membership.Answer.DONE),
-                node(2, 9, Membership.Ask.QUARANTINE, Membership.Answer.DONE),
-                node(2, 9, Membership.Ask.QUARANTINE, Membership.Answer.DONE));
+                node(0, 1, NodeLife.Ask.JOIN, NodeLife.Answer.DONE),
+                node(2, 9, NodeLife.Ask.QUARANTINE, NodeLife.Answer.DONE),
+                node(2, 9, NodeLife.Ask.QUARANTINE, NodeLife.Answer.DONE));
     }
 
     @Test

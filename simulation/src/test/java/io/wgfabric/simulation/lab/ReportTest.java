@@ -13,18 +13,6 @@ import org.junit.jupiter.api.Test;
 final class ReportTest {
 
     @Test
-    void columnsAreAsWideAsTheirWidestCell() {
-        TextTable table = new TextTable("A", "LONG", "C");
-        table.row("wide cell", "x", "");
-        assertEquals(List.of("A           LONG   C", "wide cell   x"), table.lines());
-    }
-
-    @Test
-    void aRowHasAsManyCellsAsTheHeading() {
-        assertThrows(IllegalArgumentException.class, () -> new TextTable("A", "B").row("one"));
-    }
-
-    @Test
     void failuresAreCountedAndShown() {
         Report report = new Report();
         report.check("all pairs", true, "72 of 72");

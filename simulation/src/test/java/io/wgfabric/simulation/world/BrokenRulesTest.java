@@ -98,32 +98,32 @@ class BrokenRulesTest {
                         1000),
                 consensus(
                         "a mismatch truncates",
-                        RAFT + "Following.java",
+                        RAFT + "FollowerRole.java",
                         "// Nothing is deleted on a mismatch: only an entry of the leader's that differs proves a"
                                 + " conflict.",
                         "if (core.log.lastIndex() > core.commit) { core.truncateFrom(core.commit + 1); }",
                         200),
                 consensus(
                         "an entry that is there already cuts what follows it",
-                        RAFT + "Following.java",
+                        RAFT + "FollowerRole.java",
                         "if (core.log.term(entry.index()) == entry.term()) {",
                         "if (core.log.term(entry.index()) == entry.term() && entry.index() <= core.commit) {",
                         200),
                 consensus(
                         "an answer tells the log's end",
-                        RAFT + "Following.java",
+                        RAFT + "FollowerRole.java",
                         "long matched = Math.max(verified, core.commit);",
                         "long matched = core.log.lastIndex();",
                         200),
                 consensus(
                         "the commit index goes beyond what was verified",
-                        RAFT + "Following.java",
+                        RAFT + "FollowerRole.java",
                         "Math.min(request.commit(), verified)",
                         "Math.min(request.commit(), core.log.lastIndex())",
                         200),
                 consensus(
                         "a snapshot at or below the commit index is taken",
-                        RAFT + "Following.java",
+                        RAFT + "FollowerRole.java",
                         "if (request.meta().index() <= core.commit) {",
                         "if (request.meta().index() < 0) {",
                         400),

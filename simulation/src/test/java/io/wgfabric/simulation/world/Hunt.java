@@ -12,7 +12,7 @@ public final class Hunt implements Function<long[], String> {
     @Override
     public String apply(long[] range) {
         for (long seed = range[0]; seed < range[0] + range[1]; seed++) {
-            Run run = Simulation.run(Scenario.of(seed, range[2] == 1));
+            RunResult run = Simulation.run(Scenario.of(seed, range[2] == 1));
             Throwable violation = run.violation();
             if (violation != null) {
                 return seed + " is the first seed that shows it: " + violation.getMessage();

@@ -19,7 +19,7 @@ class SimulationTest {
     void everyWorldKeepsItsInvariants_andRecovers() {
         Tally tally = Tally.none();
         for (long seed = 0; seed < SEEDS; seed++) {
-            Run run = Simulation.run(Scenario.of(seed));
+            RunResult run = Simulation.run(Scenario.of(seed));
             Throwable violation = run.violation();
             if (violation != null) {
                 throw new AssertionError("seed " + seed + ": " + violation.getMessage(), violation);
@@ -36,8 +36,8 @@ class SimulationTest {
     @Test
     void oneSeed_isOneStory() {
         for (long seed : new long[] {10, 20, 31, 42}) {
-            Run first = Simulation.run(Scenario.of(seed));
-            Run again = Simulation.run(Scenario.of(seed));
+            RunResult first = Simulation.run(Scenario.of(seed));
+            RunResult again = Simulation.run(Scenario.of(seed));
             assertEquals(first.trace(), again.trace(), "seed " + seed);
             assertEquals(first.virtualMillis(), again.virtualMillis(), "seed " + seed);
             assertNotEquals(first.trace(), Simulation.run(Scenario.of(seed + 1)).trace());
