@@ -137,7 +137,7 @@ public enum Neighbour {
     /** Uses strongSwan's own ESP, since not every kernel of a laboratory has one; rules and routes are the same. */
     STRONGSWAN(
             "strongSwan, a full tunnel",
-            List.of("ipsec"),
+            List.of("ipsec", "/usr/lib/ipsec/charon"),
             List.of("ipsec.conf", "ipsec.secrets", "strongswan.conf"),
             """
             cat >$LAB/strongswan.conf <<END
