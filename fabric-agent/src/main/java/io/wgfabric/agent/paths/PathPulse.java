@@ -37,7 +37,10 @@ final class PathPulse {
     /** The silence after which a node is asked if it was sent more than a keepalive and a handshake. */
     private static final Duration ANSWER = Duration.ofSeconds(2);
 
-    private static final long SIGN_OF_LIFE = 32 + 148;
+    /** The size in bytes of the first message of a handshake (WireGuard paper, section 5.4.2). */
+    private static final long INITIATION = 148;
+
+    private static final long SIGN_OF_LIFE = 32 + INITIATION;
 
     /**
      * The silence after which a node is asked at rest. With many nodes it is longer, {@link #EACH} for each of them:
@@ -79,7 +82,8 @@ final class PathPulse {
         if (!first && newReceived - received + newSent - sent > TALK_RATE * millis / 1_000) {
             talked = now;
         }
-        if (newReceived > received) {
+        // A node that hears nothing begins one handshake after the other, so that alone is no sign of a path.
+        if (newReceived > received && newReceived - received != INITIATION) {
             heard = now;
             sentBefore = newSent;
             lostBefore = inARow;

@@ -57,6 +57,9 @@ public final class Paths {
     /** The time between that decision and the move itself, in which the slower end gets ready too. */
     private static final Duration GET_READY = Duration.ofMillis(150);
 
+    /** The time in which WireGuard sends the {@linkplain Signals signal} that a path is left, before its entry goes. */
+    private static final Duration LAST_SIGNAL = Duration.ofMillis(50);
+
     /**
      * The pause between two attempts of a pair whose NATs use one port for all destinations. Other pairs might never
      * meet, and try it less often.
@@ -198,8 +201,11 @@ public final class Paths {
      * way only, so those are lost that are sent after one end has moved and before the other one has.
      */
     public Duration untilMove(Instant now) {
-        Duration left = moveAt == null ? Duration.ZERO : Duration.between(now, moveAt);
-        return left.isNegative() || left.compareTo(GET_READY) > 0 ? Duration.ZERO : left;
+        Duration rest = moveAt == null ? Duration.ZERO : Duration.between(now, moveAt);
+        if (rest.compareTo(Duration.ZERO) > 0 && rest.compareTo(GET_READY) <= 0) {
+            return rest;
+        }
+        return left.isEmpty() ? Duration.ZERO : LAST_SIGNAL;
     }
 
     private void moveTogether(Pair pair, Instant handshake) {

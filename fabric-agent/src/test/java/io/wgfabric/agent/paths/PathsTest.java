@@ -259,6 +259,17 @@ class PathsTest {
     }
 
     @Test
+    void aWayOverWhichOnlyHandshakesBeginIsLeft_andTheNextLookIsWithinTheHeadStart() {
+        End end = met();
+        end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
+        pass(PathPulse.SILENCE);
+        end.session(right, now.minus(PathPulse.SILENCE), 100 + 148);
+        via(end.to(right));
+        assertTrue(end.paths.untilMove(now).toMillis() > 0, "the signal gets out before the entry goes");
+        assertTrue(end.paths.pause().compareTo(Paths.HEAD_START) < 0);
+    }
+
+    @Test
     void aDirectWayOverWhichSomethingComesIsNotSilentWhateverEchoesSay() {
         End end = met();
         end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
