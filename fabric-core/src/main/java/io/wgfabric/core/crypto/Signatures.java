@@ -41,6 +41,12 @@ public final class Signatures {
     /** ECDSA with SHA-256, on whatever curve the key is of. */
     static final String ECDSA = "SHA256withECDSA";
 
+    /**
+     * The length in bytes from which a native provider is not used, with room for a header. Ed25519 needs all of a text
+     * at once, and such a provider may take no more than a mebibyte, which is a netmap of some 2,700 members.
+     */
+    private static final int LONG = 900 << 10;
+
     private static final String JAVA = "SunEC";
 
     /** The bytes before the key itself in an Ed25519 key's SubjectPublicKeyInfo (RFC 8410 section 4). */
@@ -65,30 +71,29 @@ public final class Signatures {
         }
     }
 
-    /** Returns a new signature object, to be used by one thread. */
-    public static Signature ed25519() {
+    private static Provider provider(int length) {
+        return length < LONG ? provider(ED25519) : LIGHTWEIGHT;
+    }
+
+    /** Returns a new signature object for a text of this many bytes, to be used by one thread. */
+    public static Signature ed25519(int length) {
         try {
-            return Signature.getInstance(ED25519, provider(ED25519));
+            return Signature.getInstance(ED25519, provider(length));
         } catch (GeneralSecurityException e) {
             throw new CryptoException("this Java runtime has no Ed25519", e);
         }
     }
 
-    /** Returns the context that tells jose4j to use the fastest provider for EdDSA. */
+    /** Returns the context that tells jose4j to use the fastest provider for EdDSA of a short text. */
     public static ProviderContext jose() {
-        return jose(provider(ED25519));
+        return jose(0);
     }
 
-    /**
-     * Returns the context that tells jose4j to use a provider for texts of any length: native ones may have a limit.
-     */
-    public static ProviderContext joseOfAnyLength() {
-        return jose(LIGHTWEIGHT);
-    }
-
-    private static ProviderContext jose(Provider provider) {
+    /** Returns that context for a text of this many bytes. */
+    public static ProviderContext jose(int length) {
         ProviderContext context = new ProviderContext();
-        context.getSuppliedKeyProviderContext().setSignatureProvider(provider.getName());
+        context.getSuppliedKeyProviderContext()
+                .setSignatureProvider(provider(length).getName());
         return context;
     }
 

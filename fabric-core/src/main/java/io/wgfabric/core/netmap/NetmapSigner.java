@@ -9,7 +9,6 @@ import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
-import org.jose4j.jca.ProviderContext;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.lang.JoseException;
@@ -21,13 +20,6 @@ import org.jose4j.lang.JoseException;
  */
 public final class NetmapSigner {
     static final String TYPE = "wgfabric-netmap+jws";
-
-    /**
-     * The length of a netmap from which a native provider is not used, in characters, with room for the header: Ed25519
-     * needs all of a message at once, and such a provider may take no more than a mebibyte, which is a netmap of some
-     * 2,700 members.
-     */
-    private static final int LONG = 900 << 10;
 
     private final PrivateKey key;
     private final X509Certificate[] chain;
@@ -58,11 +50,6 @@ public final class NetmapSigner {
         return signatures.sum();
     }
 
-    /** Returns the provider of Ed25519 for a netmap of so many characters in compact form. */
-    static ProviderContext provider(int characters) {
-        return characters < LONG ? Signatures.jose() : Signatures.joseOfAnyLength();
-    }
-
     /** Signs a netmap, in the compact serialization. */
     public String sign(Netmap netmap) {
         signatures.increment();
@@ -72,7 +59,7 @@ public final class NetmapSigner {
         jws.setCertificateChainHeaderValue(chain);
         byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
         jws.setPayloadBytes(payload);
-        jws.setProviderContext(provider(payload.length / 3 * 4));
+        jws.setProviderContext(Signatures.jose(payload.length / 3 * 4));
         jws.setKey(key);
         try {
             return jws.getCompactSerialization();

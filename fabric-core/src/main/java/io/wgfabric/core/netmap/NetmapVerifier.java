@@ -6,6 +6,7 @@ import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.Signatures;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -160,7 +161,7 @@ public final class NetmapVerifier {
         }
         try {
             JsonWebSignature jws = new JsonWebSignature();
-            jws.setProviderContext(NetmapSigner.provider(compact.length()));
+            jws.setProviderContext(Signatures.jose(compact.length()));
             jws.setAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, AlgorithmIdentifiers.EDDSA));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {

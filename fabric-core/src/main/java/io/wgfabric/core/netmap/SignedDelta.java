@@ -75,9 +75,10 @@ public record SignedDelta(String signature, String payload) {
 
     static SignedDelta sign(String payload, String header, PrivateKey key) {
         try {
-            Signature signature = Signatures.ed25519();
+            byte[] text = signed(header, payload);
+            Signature signature = Signatures.ed25519(text.length);
             signature.initSign(key);
-            signature.update(signed(header, payload));
+            signature.update(text);
             return new SignedDelta(ENCODER.encodeToString(signature.sign()), payload);
         } catch (GeneralSecurityException e) {
             throw new CryptoException("the delta cannot be signed", e);
@@ -86,9 +87,10 @@ public record SignedDelta(String signature, String payload) {
 
     boolean isSignedBy(PublicKey key, String header) {
         try {
-            Signature verification = Signatures.ed25519();
+            byte[] text = signed(header, payload);
+            Signature verification = Signatures.ed25519(text.length);
             verification.initVerify(key);
-            verification.update(signed(header, payload));
+            verification.update(text);
             return verification.verify(Base64.getUrlDecoder().decode(signature));
         } catch (SignatureException | IllegalArgumentException e) {
             return false;

@@ -66,7 +66,7 @@ class SignaturesTest {
     /** An application that embeds the fabric keeps the cryptography that it had. */
     @Test
     void leavesTheApplicationsChoiceAlone() throws GeneralSecurityException {
-        Signatures.ed25519();
+        Signatures.ed25519(0);
 
         assertEquals(
                 "SunEC", Signature.getInstance(Signatures.ED25519).getProvider().getName());

@@ -17,9 +17,13 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
 import java.nio.ByteBuffer;
 import java.security.KeyPair;
 import java.security.Provider;
@@ -101,6 +105,13 @@ class NativeCryptoTest {
         NetmapVerifier verifier =
                 new NetmapVerifier(CLUSTER, () -> Authorities.of(authority.certificate()), InstantSource.system());
         assertEquals(netmap, verifier.verify(signed));
+
+        Netmap first = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());
+        String delta = signer.sign(NetmapDelta.between(DigestedNetmap.of(first), DigestedNetmap.of(netmap)))
+                .line();
+        assertTrue(delta.length() > 1 << 20, delta.length() + " characters");
+        VerifiedNetmap had = verifier.verify(new SignedNetmap(signer.sign(first), List.of()), 0);
+        assertEquals(MANY, verifier.follow(had, delta, 0).netmap().members().size());
     }
 
     private static Netmap.Member member(int number) {

@@ -246,7 +246,7 @@ public class Parts {
             RANDOM.nextBytes(text);
             // Java's own provider makes the keys, as it does for keys that are read from a file.
             key = algorithm.equals(Signatures.ED25519) ? Keys.generateEd25519() : Keys.generateP256();
-            var unused = Signatures.ed25519();
+            var unused = Signatures.ed25519(0);
             if (provider.equals("native") && !NativeCrypto.install()) {
                 throw new IllegalStateException("there is no native provider for this platform");
             }
