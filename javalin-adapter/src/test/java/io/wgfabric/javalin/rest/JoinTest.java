@@ -89,6 +89,13 @@ class JoinTest {
         Reply first = join(LoneManager.request(text, Role.PEER, "web-1", Keys.generateP256()));
         assertEquals(200, first.status(), first::body);
 
+        // Silence counts from when the manager first misses a node, which has to be before the clock moves.
+        manager.core
+                .fabric()
+                .view()
+                .nodes()
+                .forEach(node -> manager.core.presence().silentSince(node.id()));
+
         CompletableFuture<Reply> second = CompletableFuture.supplyAsync(() -> {
             try {
                 return join(LoneManager.request(text, Role.PEER, "web-1", Keys.generateP256()));
