@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new access policy reaches many peers of one mesh. Each peer needs some 120 MiB. */
 final class SpreadTest extends LabTest {
-    /** {@code -Dspread.peers=100} makes the table of docs/POLICY.md. */
+    /** {@code -Dspread.peers=100} runs it at full size. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
 
     private int port = 20_000;
