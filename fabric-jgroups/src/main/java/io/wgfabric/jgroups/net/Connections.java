@@ -154,11 +154,10 @@ public final class Connections implements AutoCloseable {
                 newcomer.drop();
             }
         }
-        List<Places.Place> all = places.all();
-        if (places.isKnown() && all.stream().allMatch(place -> place.answered || isMet(place))) {
+        if (!firstRound.isDone() && places.areAll(place -> place.answered || isMet(place))) {
             firstRound.complete(null);
         }
-        for (Places.Place place : all) {
+        for (Places.Place place : places.all()) {
             if (!place.dialing && now >= place.due && !isMet(place)) {
                 dial(place);
             }

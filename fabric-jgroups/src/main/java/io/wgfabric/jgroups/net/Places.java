@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -136,9 +137,12 @@ final class Places {
                 .toList();
     }
 
-    /** Whether every name has an address. */
-    boolean isKnown() {
-        return known;
+    /**
+     * Returns whether every name has an address, and every place passes a test. The order matters: places that were read
+     * before the first lookup ended are none, and a founder would believe that it has asked all.
+     */
+    boolean areAll(Predicate<Place> test) {
+        return known && all().stream().allMatch(test);
     }
 
     /** Notes the address of a member, as another one that is connected told it. */

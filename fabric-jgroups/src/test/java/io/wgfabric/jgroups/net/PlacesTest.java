@@ -1,9 +1,11 @@
 package io.wgfabric.jgroups.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -76,5 +78,13 @@ class PlacesTest {
             place.failed(0);
         }
         assertEquals(1000, place.due);
+    }
+
+    @Test
+    void beforeTheFirstLookup_nothingHoldsForAllPlaces() {
+        members.set(List.of(ONE));
+        assertFalse(places.areAll(place -> true));
+        places.lookUp();
+        assertTrue(places.areAll(place -> true));
     }
 }
