@@ -162,7 +162,7 @@ public final class Admission {
                         && !node.isQuarantined())
                 .findFirst()
                 .orElse(null);
-        if (before == null || !clock.instant().isBefore(end)) {
+        if (before == null) {
             return CompletableFuture.completedFuture(null);
         }
         if (isAway.test(before.id())) {
@@ -172,6 +172,9 @@ public final class Admission {
                             request,
                             new RemoveNode(before.id(), "ephemeral, and its successor joins"))
                     .thenApply(outcome -> null);
+        }
+        if (!clock.instant().isBefore(end)) {
+            return CompletableFuture.completedFuture(null);
         }
         return CompletableFuture.runAsync(
                         () -> {}, CompletableFuture.delayedExecutor(LOOK.toMillis(), TimeUnit.MILLISECONDS))
