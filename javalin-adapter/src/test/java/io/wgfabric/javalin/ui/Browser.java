@@ -16,7 +16,6 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,10 @@ import java.util.stream.Stream;
 final class Browser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
     private static final Path NODE = Path.of("/usr/bin/node");
-    private static final Path DRIVER = Path.of("target", "playwright");
+    /** Each process of tests has its own copy: one that unpacks replaces files that another one's driver is loading. */
+    private static final Path DRIVER =
+            Path.of("target", "playwright-" + ProcessHandle.current().pid());
+
     private static final String IN_JAR = "/driver/package";
     private static final int WIDTH = 1280;
     private static final int HEIGHT = 900;
@@ -57,7 +59,9 @@ final class Browser implements AutoCloseable {
                 throw new AssertionError("this check needs the program " + program);
             }
         }
-        unpackDriver();
+        if (!Files.exists(DRIVER)) {
+            unpackDriver();
+        }
         System.setProperty("playwright.cli.dir", DRIVER.toAbsolutePath().toString());
         playwright = Playwright.create(new Playwright.CreateOptions()
                 .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
@@ -78,7 +82,7 @@ final class Browser implements AutoCloseable {
                     Path copy = DRIVER.resolve("package")
                             .resolve(jar.getPath(IN_JAR).relativize(file).toString());
                     Files.createDirectories(Objects.requireNonNull(copy.getParent()));
-                    Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
+                    Files.copy(file, copy);
                 }
             }
         } catch (IOException e) {
