@@ -42,6 +42,7 @@
     <jacoco.argLine/>
 
     <accp.version>2.5.0</accp.version>
+    <android-wireguard.version>1.0.20260102</android-wireguard.version>
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <axe.version>4.11.3</axe.version>
@@ -69,6 +70,8 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- The newest whose driver runs on Debian 12's node, which is version 18. -->
     <playwright.version>1.61.0</playwright.version>
+    <qrcodegen.version>1.8.0</qrcodegen.version>
+    <zxing.version>3.5.4</zxing.version>
     <slf4j.version>2.0.20</slf4j.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <vertx.version>5.0.10</vertx.version>
@@ -152,6 +155,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcprov-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.nayuki</groupId>
+        <artifactId>qrcodegen</artifactId>
+        <version>${qrcodegen.version}</version>
       </dependency>
       <dependency>
         <groupId>dnsjava</groupId>
@@ -425,7 +433,10 @@
           <!-- The packages whose tests wait longest (server, wireguard, world) begin, and the others fill the time. -->
           <runOrder>reversealphabetical</runOrder>
           <!-- C2 would compile for longer than the tests then run. -->
-          <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
+          <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
+          <systemPropertyVariables>
+            <android.wireguard>${settings.localRepository}/com/wireguard/android/tunnel/${android-wireguard.version}/tunnel-${android-wireguard.version}.aar</android.wireguard>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

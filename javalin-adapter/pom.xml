@@ -38,6 +38,10 @@
       <artifactId>jetty-alpn-java-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.nayuki</groupId>
+      <artifactId>qrcodegen</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -72,6 +76,26 @@
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>playwright</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.zxing</groupId>
+      <artifactId>core</artifactId>
+      <version>${zxing.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- This archive is on no class path; DeviceFilesTest takes the parser of the Android app out of it. -->
+    <dependency>
+      <groupId>com.wireguard.android</groupId>
+      <artifactId>tunnel</artifactId>
+      <version>${android-wireguard.version}</version>
+      <type>aar</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 

@@ -51,7 +51,7 @@ FROM scratch AS manager
 COPY --from=manager-root /root-of-image /
 ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node
 VOLUME /var/lib/fabric
-EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp
+EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
   CMD ["/opt/fabric/java/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx16m", "-cp", "/opt/fabric/health", "Healthy"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]
@@ -60,7 +60,7 @@ FROM scratch AS agent
 COPY --from=agent-root /root-of-image /
 ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node
 VOLUME /var/lib/fabric
-EXPOSE 51820/udp 51821/udp
+EXPOSE 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
   CMD ["/bin/sh", "-c", "test -n \"$(ip -o link show up dev \"${FABRIC_INTERFACE:-wgf0}\" 2>&1)\""]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "agent"]

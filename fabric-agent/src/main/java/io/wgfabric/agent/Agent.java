@@ -20,6 +20,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
+import io.wgfabric.core.manager.Failover;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -78,6 +79,7 @@ public final class Agent implements AutoCloseable {
     private final Relocation relocation = new Relocation();
     private final HostRules host;
     private final HostRouting routing;
+    private final Gateway gateway;
     private final LocalNetworks networks;
     private volatile @Nullable Sight sight;
     private volatile @Nullable MetricsFile metrics;
@@ -91,6 +93,7 @@ public final class Agent implements AutoCloseable {
         client = NodeClients.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
         host = new HostRules(store.host(), identity);
         routing = new HostRouting(store);
+        gateway = new Gateway(store, identity);
         networks = new LocalNetworks(identity.interfaceName());
         reconciling = new Thread(this::reconcileUntilClosed, "fabric-reconcile");
         reconciling.setDaemon(true);
@@ -108,7 +111,17 @@ public final class Agent implements AutoCloseable {
                 renewal,
                 pace::wake);
         reporting = new Reporting(
-                identity, tunnel.backend(), client, hearing, renewal, networks, routing, () -> keys, talking, clock);
+                identity,
+                tunnel.backend(),
+                client,
+                hearing,
+                renewal,
+                networks,
+                routing,
+                gateway,
+                () -> keys,
+                talking,
+                clock);
     }
 
     /**
@@ -229,7 +242,9 @@ public final class Agent implements AutoCloseable {
         try {
             while (!closed && hearing.removedBecause() == null) {
                 pace.begin();
-                pace.await(reconcileOnce());
+                Duration pause = reconcileOnce();
+                Netmap.Member self = hearing.self();
+                pace.await(self != null && self.isGateway() ? Pace.shorter(pause, Failover.HEARTBEAT) : pause);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -240,6 +255,7 @@ public final class Agent implements AutoCloseable {
             leaveNothing(why);
         }
         tunnel.release();
+        gateway.release();
         host.release();
         signals.close();
     }
@@ -248,8 +264,9 @@ public final class Agent implements AutoCloseable {
         LOGGER.log(Level.WARNING, "this node is no longer a member, its interfaces go down: {0}", why);
         try {
             tunnel.tearDown();
+            Set<Integer> ports = gateway.leave();
             host.clear();
-            keep(Ways.none(Set.of(identity.mainPort(), identity.sparePort())));
+            keep(Ways.none(ports));
             if (identity.role() == Role.PEER) {
                 store.erase();
             }
@@ -267,6 +284,7 @@ public final class Agent implements AutoCloseable {
             store.host().saveOutside(hearing.quarantined());
             if (hearing.isQuarantined()) {
                 tunnel.tearDown();
+                gateway.leave();
                 return Pace.REPAIR;
             }
             Netmap.Member self =
@@ -305,6 +323,7 @@ public final class Agent implements AutoCloseable {
             if (!plan.changes().isEmpty()) {
                 pace.work();
             }
+            gateway.dismiss(current, self);
             // The packet filter comes first, so that no packet of a new pair comes in before the rules for it are
             // there.
             reporting.open(host.admit(current, self));
@@ -322,6 +341,7 @@ public final class Agent implements AutoCloseable {
                 keep(ways);
             }
             tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
+            gateway.keep(current, self, mtu, networks);
             host.follow(current, self, networks.isHere());
             Convergence before = reporting.progress();
             Convergence after = before.after(current.edition(), plan, Vitals.of(current, chosen, actual, now), now);

@@ -15,6 +15,7 @@ import io.wgfabric.agent.wireguard.PacketFilter;
 import io.wgfabric.agent.wireguard.PlaneKey;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
@@ -84,6 +85,9 @@ final class DesiredNetworks {
         Map<NodeId, Set<Prefix>> carried = carried(netmap, self, around);
         List<Prefix> routed = new ArrayList<>(netmap.pools());
         routed.addAll(beyond(netmap, self, around));
+        netmap.devices().stream()
+                .filter(device -> !self.id().equals(device.gateway()))
+                .forEach(device -> routed.addAll(remote(routes(device), around)));
         List<DesiredPeer> peers = new ArrayList<>();
         for (Member other : netmap.members()) {
             Path path = around.paths().get(other.id());
@@ -112,7 +116,7 @@ final class DesiredNetworks {
 
     /**
      * Returns the prefixes that each node's entry carries: its own addresses and the networks behind it if it is
-     * reached directly, and those of the nodes that it forwards to. The hub of a spoke carries the pools, and the
+     * reached directly, and those of the nodes and devices that it forwards to. The hub of a spoke carries the pools, and the
      * networks behind other spokes.
      */
     private static Map<NodeId, Set<Prefix>> carried(Netmap netmap, Member self, Surroundings around) {
@@ -134,7 +138,21 @@ final class DesiredNetworks {
                 other.addresses().forEach(address -> prefixes.add(address.toPrefix()));
             }
         }
+        for (Member device : netmap.devices()) {
+            NodeId gateway = device.gateway();
+            Path path = gateway == null ? null : around.paths().get(gateway);
+            if (path != null) {
+                Set<Prefix> prefixes = carried.computeIfAbsent(
+                        path instanceof Path.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
+                device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
+                prefixes.addAll(remote(routes(device), around));
+            }
+        }
         return carried;
+    }
+
+    private static List<Prefix> remote(List<Prefix> networks, Surroundings around) {
+        return networks.stream().filter(network -> !around.isAttached(network)).toList();
     }
 
     /**
@@ -157,7 +175,7 @@ final class DesiredNetworks {
 
     /** Returns the forwarding that this node does: between others, and to the networks behind it. */
     static Forwarding.Duty forwarding(Netmap netmap, Member self) {
-        boolean relays = Paths.forwards(self);
+        boolean relays = Paths.forwards(self) || self.isGateway();
         List<Prefix> others = netmap.members().stream()
                 .filter(other -> relays && !other.id().equals(self.id()))
                 .flatMap(other -> routes(other).stream())
@@ -175,16 +193,21 @@ final class DesiredNetworks {
                 .flatMap(other -> routes(other).stream())
                 .filter(network -> network.length() > 0)
                 .forEach(elsewhere::add);
+        List<Prefix> behind = new ArrayList<>(routes(self));
+        behind.removeIf(network -> network.length() == 0);
+        Gateways shared = self.isGateway() ? netmap.gateways() : null;
+        if (shared != null) {
+            netmap.devices().forEach(device -> behind.addAll(device.prefixes()));
+        }
         return netmap.filterOf(self)
                 .map(rules -> new PacketFilter.Scope(
                         rules,
                         self.addresses(),
-                        routes(self).stream()
-                                .filter(network -> network.length() > 0)
-                                .toList(),
-                        elsewhere,
+                        behind,
+                        self.isHub() ? elsewhere : List.of(),
                         self.api() == null ? Set.of() : Set.of(HostRouting.port(self.api())),
-                        Set.of(Signals.PORT, NameServer.PORT)))
+                        Set.of(Signals.PORT, NameServer.PORT),
+                        shared == null ? List.of() : shared.addresses()))
                 .orElse(null);
     }
 

@@ -6,6 +6,7 @@ import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Dns;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -40,6 +41,10 @@ final class HostNames {
     private final HostsFile file;
     private final Map<Integer, NameServer> servers = new HashMap<>();
     private volatile NameServer.@Nullable Scope scope;
+    private volatile NameServer.@Nullable Scope ofDevices;
+    private @Nullable NameServer deviceServer;
+    private @Nullable Address deviceAddress;
+    private String deviceProblem = "";
     private @Nullable Told told;
     private String problem = "";
     private long triedNanos;
@@ -59,6 +64,7 @@ final class HostNames {
             return;
         }
         Address address = self.addresses().get(0);
+        serveDevices(netmap, self);
         String settings = own ? HostResolver.settings() : "";
         HostResolver resolver = HostResolver.of(settings);
         List<Endpoint> others = new ArrayList<>(resolver == HostResolver.RESOLVCONF ? servers(settings) : List.of());
@@ -74,6 +80,39 @@ final class HostNames {
         if (!wanted.equals(told) || (lost && System.nanoTime() - triedNanos > RETRY_NANOS)) {
             tell(wanted, address);
         }
+    }
+
+    /** Answers devices while this node is a gateway. They ask for all names here, so the host's servers get the others. */
+    private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
+        Gateways shared = self.isGateway() ? netmap.gateways() : null;
+        Address address = shared == null ? null : shared.addresses().get(0);
+        if (!Objects.equals(address, deviceAddress)) {
+            endDeviceServer();
+            deviceAddress = address;
+        }
+        if (address == null) {
+            return;
+        }
+        ofDevices = new NameServer.Scope(
+                netmap,
+                servers(HostResolver.settings()).stream()
+                        .filter(server -> !server.address().equals(address))
+                        .toList());
+        if (deviceServer == null && NetworkInterface.getByInetAddress(address.toInetAddress()) != null) {
+            try {
+                deviceServer =
+                        new NameServer(new Endpoint(address, USUAL_PORT), () -> Objects.requireNonNull(ofDevices));
+            } catch (IOException e) {
+                String why = "devices get no names from this gateway at " + address + ", port 53: " + e.getMessage();
+                LOGGER.log(why.equals(deviceProblem) ? Level.DEBUG : Level.WARNING, why);
+                deviceProblem = why;
+            }
+        }
+    }
+
+    private void endDeviceServer() {
+        Optional.ofNullable(deviceServer).ifPresent(NameServer::close);
+        deviceServer = null;
     }
 
     private static List<Endpoint> servers(String settings) {
@@ -144,5 +183,6 @@ final class HostNames {
     void release() {
         servers.values().forEach(NameServer::close);
         servers.clear();
+        endDeviceServer();
     }
 }

@@ -164,7 +164,7 @@ public final class HostNetworks {
     /** Returns one line for people if packets to another node leave by another interface than the fabric's. */
     static Optional<String> strays(Netmap netmap, NodeId self) {
         List<Address> own = netmap.member(self).map(Netmap.Member::addresses).orElse(List.of());
-        return netmap.members().stream()
+        return netmap.agents().stream()
                 .filter(member -> !member.id().equals(self))
                 .flatMap(member -> member.addresses().stream())
                 .flatMap(other -> own.stream()

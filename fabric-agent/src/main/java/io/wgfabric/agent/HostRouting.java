@@ -4,6 +4,7 @@ import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.Ways;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +66,15 @@ final class HostRouting {
      * @param managers {@code HOST:PORT}
      */
     Ways ways(Netmap netmap, Member self, DesiredNetwork desired, Set<Prefix> lines, Collection<String> managers) {
-        List<Prefix> behind = desired.pools().stream()
+        Set<Integer> ports = new TreeSet<>(ports(self));
+        Gateways shared = netmap.gateways();
+        if (shared != null && self.isGateway()) {
+            ports.add(shared.port());
+        }
+        Stream<Prefix> ofDevices = netmap.devices().stream()
+                .filter(device -> self.id().equals(device.gateway()))
+                .flatMap(device -> DesiredNetworks.routes(device).stream());
+        List<Prefix> behind = Stream.concat(desired.pools().stream(), ofDevices)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
         return new Ways(
@@ -75,7 +85,7 @@ final class HostRouting {
                         .filter(network -> network.length() > 0)
                         .toList(),
                 lines,
-                ports(self),
+                ports,
                 self.api() == null ? Set.of() : Set.of(port(self.api())),
                 reachedAt(netmap, self, managers),
                 exit != null);

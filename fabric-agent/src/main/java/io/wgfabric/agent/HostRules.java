@@ -35,7 +35,8 @@ final class HostRules {
     private final Forwarding forwarding;
     private final PacketFilter filter;
     private final HostNames names;
-    private final Neighbours neighbours;
+    private final Neighbours ofPlanes;
+    private final Neighbours ofGateway;
 
     /** The last forwarding that managers asked for and that this host does not do, or only in part. */
     private Forwarding.@Nullable Duty refused;
@@ -50,12 +51,13 @@ final class HostRules {
         this.memory = memory;
         role = identity.role();
         String interfaceName = identity.interfaceName();
-        Set<String> interfaces = interfaceName == null ? Set.of() : Tunnels.interfaceNames(interfaceName);
-        confinement = new Confinement(firewall, interfaces);
+        Set<String> interfaces = interfaceName == null ? Set.of() : Tunnels.allInterfaces(interfaceName);
+        confinement = new Confinement(firewall, interfaceName);
         forwarding = new Forwarding(interfaces, memory.forwarding(), firewall);
         names = new HostNames(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
-        neighbours = new Neighbours(interfaces);
+        ofPlanes = new Neighbours(interfaceName == null ? Set.of() : Tunnels.interfaceNames(interfaceName));
+        ofGateway = new Neighbours(interfaces);
     }
 
     /** @param listener runs when somebody changes the firewall */
@@ -83,6 +85,7 @@ final class HostRules {
         forwarding.set(duty);
         names.keep(current, self, memory.named());
         if (here) {
+            Neighbours neighbours = self.isGateway() ? ofGateway : ofPlanes;
             neighbours.listen(firewall);
             neighbours.keep(current.pools(), !duty.isNone());
         }
@@ -93,7 +96,7 @@ final class HostRules {
         forwarding.set(Forwarding.Duty.NONE);
         filter.keep(null);
         names.clear();
-        neighbours.keep(List.of(), false);
+        ofGateway.keep(List.of(), false);
     }
 
     /** Stops listening for changes of the firewall, and for questions; the rules stay. */

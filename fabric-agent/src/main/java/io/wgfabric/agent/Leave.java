@@ -49,15 +49,16 @@ public final class Leave {
         if (interfaceName != null) {
             Tunnel tunnel = Tunnels.open(interfaceName, store.keys().allPublic());
             tunnel.tearDown();
+            Set<Integer> ports = new Gateway(store, identity).leave();
             Firewall firewall = new Firewall();
-            Set<String> interfaces = Tunnels.interfaceNames(interfaceName);
+            Set<String> interfaces = Tunnels.allInterfaces(interfaceName);
             new Forwarding(interfaces, store.host().forwarding(), firewall).set(Forwarding.Duty.NONE);
             new PacketFilter(firewall, interfaceName, interfaces).keep(null);
             new HostNames(interfaceName).clear();
             new Neighbours(interfaces).keep(List.of(), false);
-            Ways none = Ways.none(Set.of(identity.mainPort(), identity.sparePort()));
+            Ways none = Ways.none(ports);
             tunnel.keep(none);
-            new Confinement(firewall, interfaces).keep(none);
+            new Confinement(firewall, interfaceName).keep(none);
         }
     }
 }

@@ -54,7 +54,7 @@ final class LocalNetworks {
         if (interfaceName == null) {
             return;
         }
-        Set<String> own = Tunnels.interfaceNames(interfaceName);
+        Set<String> own = Tunnels.allInterfaces(interfaceName);
         List<HostNetworks.Attached> found = HostNetworks.attached();
         attached = HostNetworks.networks(found, own);
         lines = HostNetworks.lines(found, own);
@@ -74,7 +74,7 @@ final class LocalNetworks {
     DesiredNetwork usable(DesiredNetwork desired) {
         boolean wanted = !desired.addresses().stream().allMatch(Address::isV4);
         boolean lacking =
-                wanted && interfaceName != null && HostNetworks.lacksIpv6(IPV6, Tunnels.interfaceNames(interfaceName));
+                wanted && interfaceName != null && HostNetworks.lacksIpv6(IPV6, Tunnels.allInterfaces(interfaceName));
         if (lacking && !toldOfIpv6) {
             LOGGER.log(
                     Level.WARNING,
@@ -87,7 +87,7 @@ final class LocalNetworks {
 
     /** Returns the addresses at which others may find this machine now, without the fabric's own. */
     Set<Address> addresses() {
-        Set<String> own = interfaceName == null ? Set.of() : Tunnels.interfaceNames(interfaceName);
+        Set<String> own = interfaceName == null ? Set.of() : Tunnels.allInterfaces(interfaceName);
         return HostNetworks.attached().stream()
                 .filter(each -> !own.contains(each.interfaceName()))
                 .map(HostNetworks.Attached::address)

@@ -128,7 +128,7 @@ public record LocalStatus(
                 interfaceName,
                 tunnel.backend(),
                 actual.main().up(),
-                netmap.members().stream()
+                netmap.agents().stream()
                         .filter(member -> !member.id().equals(identity.node()))
                         .map(member -> peer(member, netmap, actual))
                         .toList(),
@@ -180,15 +180,17 @@ public record LocalStatus(
         boolean forwards = netmap.member(identity.node())
                 .filter(member -> !DesiredNetworks.forwarding(netmap, member).isNone())
                 .isPresent();
+        boolean gateway =
+                netmap.member(identity.node()).filter(Member::isGateway).isPresent();
         return name == null
                 ? List.of()
-                : Obstacles.find(Tunnels.interfaceNames(name)).stream()
+                : Obstacles.find(gateway ? Tunnels.allInterfaces(name) : Tunnels.interfaceNames(name)).stream()
                         .filter(obstacle -> forwards || obstacle.way() == Obstacles.Way.IN)
                         .toList();
     }
 
     static List<String> warnings(Netmap netmap, String interfaceName, List<HostNetworks.Attached> attached) {
-        return HostNetworks.overlaps(netmap.pools(), attached, Tunnels.interfaceNames(interfaceName)).stream()
+        return HostNetworks.overlaps(netmap.pools(), attached, Tunnels.allInterfaces(interfaceName)).stream()
                 .map(HostNetworks.Overlap::text)
                 .toList();
     }

@@ -245,6 +245,7 @@ public final class NodeStore {
                 JOINING,
                 WIREGUARD,
                 PRESHARED,
+                Gateway.FILE,
                 NETMAP,
                 SEEN,
                 TLS_KEY,

@@ -107,7 +107,7 @@ final class PairKeys {
      */
     static Set<Pair> needed(Netmap netmap, Member self) {
         Set<Pair> pairs = new LinkedHashSet<>();
-        for (Member other : netmap.members()) {
+        for (Member other : netmap.agents()) {
             boolean spokes = netmap.isHubbed() && !self.isHub() && !other.isHub();
             if (other.id().equals(self.id()) || spokes) {
                 continue;

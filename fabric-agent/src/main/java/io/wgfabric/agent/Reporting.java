@@ -2,7 +2,9 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.agent.nat.StunClient;
+import io.wgfabric.agent.wireguard.SiteLines;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.Edition;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.Plane;
@@ -11,10 +13,12 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.manager.Failover;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.Devices.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import io.wgfabric.core.wire.ProblemType;
@@ -80,6 +84,7 @@ final class Reporting {
     private final CertificateRenewal renewal;
     private final LocalNetworks networks;
     private final HostRouting routing;
+    private final Gateway gateway;
     private final Supplier<WireGuardKeys> keys;
     private final ScheduledExecutorService talking;
     private final InstantSource clock;
@@ -113,6 +118,9 @@ final class Reporting {
     private boolean ofPairs = true;
 
     private @Nullable Reminder reminder;
+
+    /** The duty that the last answer of a manager named. */
+    private HeartbeatAnswer.@Nullable Duty duty;
     /** Whether the WireGuard of any manager has seen this node. */
     private boolean sighted;
 
@@ -133,6 +141,7 @@ final class Reporting {
             CertificateRenewal renewal,
             LocalNetworks networks,
             HostRouting routing,
+            Gateway gateway,
             Supplier<WireGuardKeys> keys,
             ScheduledExecutorService talking,
             InstantSource clock) {
@@ -143,6 +152,7 @@ final class Reporting {
         this.renewal = renewal;
         this.networks = networks;
         this.routing = routing;
+        this.gateway = gateway;
         this.keys = keys;
         this.talking = talking;
         this.clock = clock;
@@ -164,13 +174,14 @@ final class Reporting {
     }
 
     /**
-     * Sets what the next heartbeat reports. If the interfaces have settled and a rotation waits for it, that is
-     * reported at once.
+     * Sets what the next heartbeat reports. If the interfaces have settled and a rotation waits for it, or a gateway needs keys, it is
+     * sent at once.
      */
     void report(Convergence now, boolean rotating) {
         boolean news = rotating && progress.settled().isBefore(now.settled());
+        Edition before = progress.applied();
         progress = now;
-        if (news) {
+        if (news || (gateway.lacksKeys() && !before.equals(now.applied()))) {
             talking.execute(this::heartbeat);
         }
     }
@@ -260,6 +271,10 @@ final class Reporting {
             saidAlone = false;
             hear(client.managers().get(0), answer);
             reportReach();
+            if (gateway.lacksKeys()) {
+                gateway.learn(client.call(
+                        "GET", "/v1/nodes/" + identity.node() + "/gateway-keys", null, GatewayKeys.class, ANSWER));
+            }
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "heartbeat not heard: {0}", e.getMessage());
             sayAlone(e);
@@ -269,6 +284,9 @@ final class Reporting {
             ofPairs &= !e.is(Reason.INVALID);
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "heartbeat failed", e);
+        }
+        if (duty != null) {
+            again(Failover.HEARTBEAT);
         }
     }
 
@@ -289,7 +307,8 @@ final class Reporting {
                 hearing.refused(),
                 now.awaited(),
                 ofPairs ? turns.next(now.vitals().pairs()) : null,
-                why.isEmpty() ? null : why.substring(0, Math.min(why.length(), Heartbeat.MAX_REASON)));
+                why.isEmpty() ? null : why.substring(0, Math.min(why.length(), Heartbeat.MAX_REASON)),
+                duty == null ? null : new Heartbeat.Carrying(SiteLines.unreachable(duty.networks()), gateway.report()));
     }
 
     /**
@@ -334,11 +353,11 @@ final class Reporting {
         }
         boolean young = clock.instant().isBefore(begun.plus(YOUNG));
         if (whereabouts.isUnsettled(self.endpoints()) || (young && !whereabouts.isSeen())) {
-            soon();
+            again(SOON);
         }
     }
 
-    private void soon() {
+    private void again(Duration pause) {
         if (!again) {
             again = true;
             ScheduledFuture<?> unused = talking.schedule(
@@ -346,7 +365,7 @@ final class Reporting {
                         again = false;
                         heartbeat();
                     },
-                    SOON.toMillis(),
+                    pause.toMillis(),
                     TimeUnit.MILLISECONDS);
         }
     }
@@ -362,8 +381,10 @@ final class Reporting {
     /** Takes in the answer to a heartbeat. Managers of the first release give an empty one. */
     private void hear(String manager, String answer) {
         if (!answer.isBlank()) {
-            Endpoint seen = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class)
-                    .seen();
+            HeartbeatAnswer read = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
+            duty = read.duty();
+            gateway.call(duty == null ? List.of() : duty.calls());
+            Endpoint seen = read.seen();
             sighted |= seen != null;
             whereabouts.seen(manager, seen);
         }

@@ -68,7 +68,8 @@ class HostsFileTest {
                 null,
                 null,
                 null,
-                dns);
+                dns,
+                null);
     }
 
     private static PublicKey key(long seed) {

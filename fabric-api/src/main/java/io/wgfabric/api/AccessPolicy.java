@@ -69,11 +69,8 @@ public record AccessPolicy(
                 return Optional.of("group " + name + " has a group in it; name its members instead");
             }
         }
-        Stream<Selector> named = Stream.concat(
-                rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
-                tests().stream().flatMap(test -> Stream.of(test.from(), test.to())));
-        Optional<String> missing = named.filter(
-                        selector -> selector.kind() == Selector.Kind.GROUP && !known.containsKey(selector.value()))
+        Optional<String> missing = selectors()
+                .filter(selector -> selector.kind() == Selector.Kind.GROUP && !known.containsKey(selector.value()))
                 .map(selector -> "there is no group " + selector + " in this policy; a node is written as node:"
                         + selector + ", a tag as tag:" + selector)
                 .findFirst();
@@ -98,6 +95,17 @@ public record AccessPolicy(
                 ? Optional.empty()
                 : Optional.of("with its groups put in, this policy names " + selectors + " nodes, tags and networks; "
                         + Limits.POLICY_SELECTORS + " is the limit: use tags for large groups");
+    }
+
+    /** Returns every selector of the rules, the tests and the groups. */
+    Stream<Selector> selectors() {
+        return Stream.of(
+                        rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
+                        tests().stream().flatMap(test -> Stream.of(test.from(), test.to())),
+                        Stream.ofNullable(groups)
+                                .flatMap(all -> all.values().stream())
+                                .flatMap(List::stream))
+                .flatMap(part -> part);
     }
 
     private static boolean isGroup(String name) {

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param preshared null, as first written, for {@link PresharedKeys#NEVER}
  * @param policies the newest access policies, the one in force last; null, as first written, if there never was one
  * @param names null, as first written, for {@link Dns#FIRST}
+ * @param gateways null while the cluster never had a gateway
  */
 public record Cluster(
         ClusterId id,
@@ -27,11 +28,12 @@ public record Cluster(
         @Nullable MeshPolicy mesh,
         @Nullable PresharedKeys preshared,
         @Nullable List<PolicyVersion> policies,
-        @Nullable Dns names) {
+        @Nullable Dns names,
+        @Nullable Gateways gateways) {
 
     /** Creates a cluster whose administrators have said nothing of the mesh. */
     public Cluster(ClusterId id, long epoch, int level, List<Prefix> pools, Bytes caCertificate, Instant created) {
-        this(id, epoch, level, pools, caCertificate, created, null, null, null, null);
+        this(id, epoch, level, pools, caCertificate, created, null, null, null, null, null);
     }
 
     public MeshPolicy meshPolicy() {
@@ -39,7 +41,8 @@ public record Cluster(
     }
 
     public Cluster withMesh(MeshPolicy policy) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, policy, preshared, policies, names);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, policy, preshared, policies, names, gateways);
     }
 
     public PresharedKeys presharedKeys() {
@@ -47,7 +50,7 @@ public record Cluster(
     }
 
     public Cluster withPresharedKeys(PresharedKeys keys) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, keys, policies, names);
+        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, keys, policies, names, gateways);
     }
 
     /** Returns the access policy in force; nothing while every node reaches every other. */
@@ -64,7 +67,7 @@ public record Cluster(
     }
 
     public Cluster withPolicies(List<PolicyVersion> versions) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, versions, names);
+        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, versions, names, gateways);
     }
 
     public Dns dns() {
@@ -72,26 +75,34 @@ public record Cluster(
     }
 
     public Cluster withDns(Dns dns) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns);
+        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns, gateways);
+    }
+
+    public Cluster withGateways(Gateways shared) {
+        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, shared);
     }
 
     public Cluster withCreated(Instant time) {
-        return new Cluster(id, epoch, level, pools, caCertificate, time, mesh, preshared, policies, names);
+        return new Cluster(id, epoch, level, pools, caCertificate, time, mesh, preshared, policies, names, gateways);
     }
 
     public Cluster withLevel(int newLevel) {
-        return new Cluster(id, epoch, newLevel, pools, caCertificate, created, mesh, preshared, policies, names);
+        return new Cluster(
+                id, epoch, newLevel, pools, caCertificate, created, mesh, preshared, policies, names, gateways);
     }
 
     public Cluster withPools(List<Prefix> newPools) {
-        return new Cluster(id, epoch, level, newPools, caCertificate, created, mesh, preshared, policies, names);
+        return new Cluster(
+                id, epoch, level, newPools, caCertificate, created, mesh, preshared, policies, names, gateways);
     }
 
     public Cluster withCaCertificate(Bytes newCertificate) {
-        return new Cluster(id, epoch, level, pools, newCertificate, created, mesh, preshared, policies, names);
+        return new Cluster(
+                id, epoch, level, pools, newCertificate, created, mesh, preshared, policies, names, gateways);
     }
 
     public Cluster withEpoch(long newEpoch) {
-        return new Cluster(id, newEpoch, level, pools, caCertificate, created, mesh, preshared, policies, names);
+        return new Cluster(
+                id, newEpoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways);
     }
 }

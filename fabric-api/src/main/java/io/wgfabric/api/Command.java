@@ -94,6 +94,9 @@ public sealed interface Command {
 
         @Override
         public int contentLevel() {
+            if (role == Role.DEVICE) {
+                return 7;
+            }
             return approval == null && grace == null ? 1 : 2;
         }
     }
@@ -126,7 +129,7 @@ public sealed interface Command {
         public JoinNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(role);
-            Objects.requireNonNull(keys);
+            keys.requireOfAgent(role);
             // The machine decides which generation they are of.
             keys = keys.of(0);
             Objects.requireNonNull(endpoints);
@@ -422,11 +425,26 @@ public sealed interface Command {
     /**
      * Approves networks that a node has offered, so that the others send to them through it; those left out are
      * approved no longer.
+     *
+     * @param sameSite true if networks that overlap with those of other nodes are the same machines, else null. For a
+     *     network that another node carries, this one then stands by
      */
-    record ApproveRoutes(NodeId node, List<Prefix> networks) implements Command {
+    record ApproveRoutes(
+            NodeId node, List<Prefix> networks, @Nullable Boolean sameSite) implements Command {
         public ApproveRoutes {
             Objects.requireNonNull(node);
             networks = List.copyOf(networks);
+            sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
+        }
+
+        /** Approves networks that no other node leads to. */
+        public ApproveRoutes(NodeId node, List<Prefix> networks) {
+            this(node, networks, null);
+        }
+
+        @Override
+        public int contentLevel() {
+            return sameSite == null ? 1 : 7;
         }
     }
 
@@ -463,7 +481,12 @@ public sealed interface Command {
     }
 
     /** @param policy the access policy in force from now on; null if every node may reach every other */
-    record SetPolicy(@Nullable AccessPolicy policy) implements Command {}
+    record SetPolicy(@Nullable AccessPolicy policy) implements Command {
+        @Override
+        public int contentLevel() {
+            return policy != null && policy.selectors().anyMatch(Selector.parse("role:device")::equals) ? 7 : 1;
+        }
+    }
 
     /**
      * Changes the names of the fabric that no node has by itself.
@@ -483,6 +506,59 @@ public sealed interface Command {
     record SetUpstream(Dns.Upstream upstream) implements Command {
         public SetUpstream {
             Objects.requireNonNull(upstream);
+        }
+    }
+
+    /** Lets a router that stands by for a network carry it; only the fabric itself asks for it. */
+    record UseRouter(NodeId node, Prefix network) implements Command {
+        public UseRouter {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(network);
+        }
+    }
+
+    /**
+     * Names the gateways, and says how devices reach them. An import brings pools and devices along, so that all of it is
+     * done or nothing.
+     *
+     * @param shared without addresses to keep those of before, or to get one from the pools
+     * @param nodes hubs, at most {@link Limits#GATEWAYS}; none to serve no device any more
+     * @param sealing the generation of the sealing key that all secrets here are sealed under
+     * @param secret the private key, sealed; null if it stays
+     */
+    record SetGateways(
+            Gateways shared,
+            List<NodeId> nodes,
+            int sealing,
+            @Nullable Bytes secret,
+            List<Prefix> pools,
+            List<Device> devices)
+            implements Command {
+        public SetGateways {
+            Objects.requireNonNull(shared);
+            nodes = List.copyOf(nodes);
+            pools = List.copyOf(pools);
+            devices = List.copyOf(devices);
+        }
+    }
+
+    /**
+     * Makes a node without an agent.
+     *
+     * @param token the token that admits it and gives its tags; null if an operator asks
+     * @param sealing the generation of the sealing key that its pre-shared key is sealed under
+     */
+    record AddDevice(@Nullable TokenId token, Device device, int sealing) implements Command {
+        public AddDevice {
+            Objects.requireNonNull(device);
+        }
+    }
+
+    /** Routes devices through the gateway with which they shook hands last; only the fabric itself asks for it. */
+    record MoveDevices(NodeId gateway, List<NodeId> devices) implements Command {
+        public MoveDevices {
+            Objects.requireNonNull(gateway);
+            devices = List.copyOf(devices);
         }
     }
 }

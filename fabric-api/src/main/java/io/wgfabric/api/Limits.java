@@ -92,5 +92,14 @@ public final class Limits {
     /** The greatest number of private domains with name servers of their own. */
     public static final int DNS_UPSTREAMS = 16;
 
+    /** The greatest number of devices of a cluster: every gateway has an entry for each. */
+    public static final int DEVICES = 2_000;
+
+    /** The greatest number of gateways of a cluster. */
+    public static final int GATEWAYS = 16;
+
+    /** The longest life of a device that expires. */
+    public static final Duration DEVICE_TTL = Duration.ofDays(3660);
+
     private Limits() {}
 }

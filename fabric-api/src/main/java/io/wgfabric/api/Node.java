@@ -22,6 +22,7 @@ public record Node(
      * @param addresses its overlay addresses, one of each family that the cluster had a pool of
      * @param token the token it joined with; null for the first manager
      * @param grace how long it may be away if it is ephemeral; null for {@link Limits#EPHEMERAL_GRACE}
+     * @param ttl the time after its join at which a device is removed; null for never
      */
     public record Origin(
             Role role,
@@ -29,7 +30,19 @@ public record Node(
             @Nullable TokenId token,
             Instant joined,
             boolean ephemeral,
-            @Nullable Duration grace) {}
+            @Nullable Duration grace,
+            @Nullable Duration ttl) {
+        /** Makes the origin of a node that does not expire. */
+        public Origin(
+                Role role,
+                List<Address> addresses,
+                @Nullable TokenId token,
+                Instant joined,
+                boolean ephemeral,
+                @Nullable Duration grace) {
+            this(role, addresses, token, joined, ephemeral, grace, null);
+        }
+    }
 
     /**
      * Its state, and how it came there.
@@ -81,6 +94,20 @@ public record Node(
 
     public boolean isManager() {
         return origin.role == Role.MGMT;
+    }
+
+    public boolean isDevice() {
+        return origin.role == Role.DEVICE;
+    }
+
+    /** Whether devices connect to it. Only a hub can be a gateway, since it forwards for them. */
+    public boolean isGateway() {
+        return id.equals(routes().gateway()) && isHub();
+    }
+
+    /** Returns the time at which it is removed; null for never. */
+    public @Nullable Instant expires() {
+        return origin.ttl == null ? null : origin.joined.plus(origin.ttl);
     }
 
     public boolean isPending() {
@@ -200,7 +227,7 @@ public record Node(
                 name,
                 tags,
                 joined().isAfter(now)
-                        ? new Origin(role(), addresses(), token(), now, ephemeral(), origin.grace)
+                        ? new Origin(role(), addresses(), token(), now, ephemeral(), origin.grace, origin.ttl)
                         : origin,
                 standing.since.isAfter(now) ? new Standing(state(), now, standing.cause, until, standing.by) : standing,
                 new Keying(

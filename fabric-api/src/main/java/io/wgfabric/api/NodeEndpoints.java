@@ -30,6 +30,9 @@ public record NodeEndpoints(
         }
     }
 
+    /** The endpoints of a device: it offers no address, so the ports mean nothing. */
+    public static final NodeEndpoints NONE = new NodeEndpoints(List.of(), 51_820, 51_821);
+
     public NodeEndpoints {
         addresses = List.copyOf(addresses);
         if (addresses.size() > Limits.ENDPOINTS) {

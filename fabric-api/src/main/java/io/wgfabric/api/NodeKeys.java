@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's public keys, one for each plane; they differ.
+ * A node's public keys, one for each plane. Those of an agent differ; a device has its one key in both places.
  *
  * @param mainGeneration the generation of pre-shared keys for pairs on the main plane, see {@link PresharedKeys};
  *     absent for none
@@ -19,9 +19,7 @@ public record NodeKeys(
     public NodeKeys {
         Objects.requireNonNull(main);
         Objects.requireNonNull(spare);
-        if (main.equals(spare)) {
-            throw new IllegalArgumentException("the keys of the two planes must differ");
-        }
+
         if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
             throw new IllegalArgumentException("the generations of pre-shared keys are counted from 1");
         }
@@ -30,6 +28,17 @@ public record NodeKeys(
     /** Creates the keys of a node whose pairs have no pre-shared keys. */
     public NodeKeys(PublicKey main, PublicKey spare) {
         this(main, spare, null, null);
+    }
+
+    /** @throws IllegalArgumentException if these cannot be the keys of an agent in this role */
+    public void requireOfAgent(Role role) {
+        if (role == Role.DEVICE) {
+            throw new IllegalArgumentException(
+                    "a device has no agent: open the link of its token, or use 'fabric device add'");
+        }
+        if (main.equals(spare)) {
+            throw new IllegalArgumentException("the keys of the two planes must differ");
+        }
     }
 
     public PublicKey on(Plane plane) {

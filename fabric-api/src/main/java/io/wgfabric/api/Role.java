@@ -7,7 +7,9 @@ public enum Role {
     /** A management node, which replicates the state, answers requests, and takes part in the mesh. */
     MGMT,
     /** A node that takes part in the mesh alone. */
-    PEER;
+    PEER,
+    /** A node without an agent, such as a phone or a router, which reaches the others through a gateway. */
+    DEVICE;
 
     public static Role parse(String text) {
         for (Role role : values()) {
@@ -15,7 +17,7 @@ public enum Role {
                 return role;
             }
         }
-        throw new IllegalArgumentException("a role is 'peer' or 'mgmt'");
+        throw new IllegalArgumentException("a role is 'peer', 'device' or 'mgmt'");
     }
 
     public String text() {

@@ -51,7 +51,10 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
             case "tag" ->
                 new Selector(Kind.TAG, required(text, !value.isBlank() && value.length() <= Limits.TAG_LENGTH));
             case "node" -> new Selector(Kind.NODE, new NodeName(value).text());
-            case "role" -> new Selector(Kind.ROLE, required(text, value.equals(MANAGER) || value.equals("peer")));
+            case "role" ->
+                new Selector(
+                        Kind.ROLE,
+                        required(text, value.equals(MANAGER) || value.equals("peer") || value.equals("device")));
             default ->
                 GROUP.matcher(text).matches()
                         ? new Selector(Kind.GROUP, text)
@@ -77,7 +80,7 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
     /** Makes an exception that does not repeat the text, which may be a secret in the wrong place. */
     private static IllegalArgumentException unknown() {
         return new IllegalArgumentException(
-                "who is meant is written as *, tag:NAME, node:NAME, role:manager, role:peer, an"
+                "who is meant is written as *, tag:NAME, node:NAME, role:manager, role:peer, role:device, an"
                         + " address, a network such as 192.168.7.0/24, internet, or the name of a group");
     }
 
@@ -88,7 +91,7 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
 
     /** Whether it names the nodes of this role; for {@link Kind#ROLE} alone. */
     public boolean means(Role role) {
-        return value.equals(MANAGER) == (role == Role.MGMT);
+        return role() == role;
     }
 
     @Override
@@ -104,5 +107,10 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
             case NODE -> "node:" + value;
             default -> value;
         };
+    }
+
+    /** Returns the role that a selector of the kind {@link Kind#ROLE} names. */
+    public Role role() {
+        return value.equals(MANAGER) ? Role.MGMT : Role.parse(value);
     }
 }

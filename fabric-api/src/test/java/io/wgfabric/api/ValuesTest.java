@@ -130,7 +130,7 @@ class ValuesTest {
     @Test
     void theTwoPlanesOfANodeDiffer() {
         PublicKey key = PublicKey.parse("xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=");
-        assertThrows(IllegalArgumentException.class, () -> new NodeKeys(key, key));
+        assertThrows(IllegalArgumentException.class, () -> new NodeKeys(key, key).requireOfAgent(Role.PEER));
         assertThrows(IllegalArgumentException.class, () -> new NodeEndpoints(List.of(), 51820, 51820));
     }
 

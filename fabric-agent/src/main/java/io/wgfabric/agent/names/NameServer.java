@@ -2,6 +2,7 @@ package io.wgfabric.agent.names;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.netmap.Netmap;
@@ -26,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves DNS at a node's address in the fabric: over UDP and TCP to its own host, and on a hub over UDP to the spokes.
+ * Serves DNS at a node's address in the fabric: over UDP and TCP to its own host, on a hub over UDP to the spokes, and at the shared address of gateways to devices.
  * Anybody else gets no answer at all. The DNS library is loaded by the first question. Thread-safe.
  */
 public final class NameServer implements AutoCloseable {
@@ -127,7 +128,7 @@ public final class NameServer implements AutoCloseable {
         datagrams.receive(packet);
         Address from = Address.of(packet.getAddress());
         Scope now = scope.get();
-        if (from.equals(own) || isSpoke(now.netmap(), from)) {
+        if (from.equals(own) || isGuest(now.netmap(), from)) {
             byte[] question = Arrays.copyOf(packet.getData(), packet.getLength());
             var unused = resolver()
                     .answer(question, now, from.equals(own) ? null : from, false)
@@ -135,12 +136,16 @@ public final class NameServer implements AutoCloseable {
         }
     }
 
-    /** Whether this is a hub, and the address may be that of a spoke which has not asked too much. */
-    private boolean isSpoke(Netmap netmap, Address from) {
+    private boolean isShared(Netmap netmap) {
+        Gateways shared = netmap.gateways();
+        return shared != null && shared.addresses().contains(own);
+    }
+
+    /** Whether this serves spokes or devices, and the address may be that of one which has not asked too much. */
+    private boolean isGuest(Netmap netmap, Address from) {
         // The limit takes all addresses of an IPv6 /64 for one source, so it gets the last bytes, as one of IPv4.
         byte[] bytes = from.bytes();
-        return netmap.isHubbed()
-                && netmap.spoke() == null
+        return (isShared(netmap) || (netmap.isHubbed() && netmap.spoke() == null))
                 && netmap.pools().stream().anyMatch(pool -> pool.contains(from))
                 && limit.take(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
                         .toString());
@@ -158,21 +163,23 @@ public final class NameServer implements AutoCloseable {
 
     private void accept() throws IOException {
         Socket socket = streams.accept();
-        if (Address.of(socket.getInetAddress()).equals(own) && connections.tryAcquire()) {
-            daemon(() -> converse(socket));
+        Address from = Address.of(socket.getInetAddress());
+        Netmap netmap = scope.get().netmap();
+        if ((from.equals(own) || (isShared(netmap) && isGuest(netmap, from))) && connections.tryAcquire()) {
+            daemon(() -> converse(socket, from.equals(own) ? null : from));
         } else {
             socket.close();
         }
     }
 
     /** Answers the questions of a connection, each of which follows its length (RFC 7766 section 8). */
-    private void converse(Socket socket) {
+    private void converse(Socket socket, @Nullable Address from) {
         try (socket) {
             socket.setSoTimeout(IDLE_MILLIS);
             DataInputStream in = new DataInputStream(socket.getInputStream());
             for (int length = in.readUnsignedShort(); length <= MAX_BYTES; length = in.readUnsignedShort()) {
                 byte[] answer = resolver()
-                        .answer(in.readNBytes(length), scope.get(), null, true)
+                        .answer(in.readNBytes(length), scope.get(), from, true)
                         .join();
                 if (answer.length == 0) {
                     return;

@@ -29,7 +29,7 @@ import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 
 /**
- * Answers DNS messages (RFC 1035 section 4). Programs of this host get the fabric's names, and other names from the
+ * Answers DNS messages (RFC 1035 section 4). Programs of this host and devices get the fabric's names, and other names from the
  * servers that have them. Other nodes get the fabric's names alone. Thread-safe; nothing blocks.
  */
 final class Resolver {
@@ -106,12 +106,15 @@ final class Resolver {
             return completedFuture(reply(query, Rcode.REFUSED, List.of()));
         }
         List<Record> found = names.find(name, question.getType(), asker);
-        List<Endpoint> upstream = asker == null ? names.upstream(name) : List.of();
+        boolean recursive = asker == null || asker.isDevice();
+        List<Endpoint> upstream = recursive ? names.upstream(name) : List.of();
         if (found != null) {
             return completedFuture(reply(query, Rcode.NOERROR, found));
         }
-        if (!names.owns(name)) {
-            List<Endpoint> servers = upstream.isEmpty() && asker == null ? others : upstream;
+        // The host's resolver would answer a single label from its file, also for a node that the asker may not see.
+        boolean bare = asker != null && asker.isDevice() && name.labels() == 2;
+        if (!names.owns(name) && !bare) {
+            List<Endpoint> servers = upstream.isEmpty() && recursive ? others : upstream;
             return servers.isEmpty()
                     ? completedFuture(reply(query, Rcode.REFUSED, List.of()))
                     : forward(query, servers, UPSTREAM_PATIENCE);

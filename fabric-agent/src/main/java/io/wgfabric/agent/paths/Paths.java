@@ -138,7 +138,7 @@ public final class Paths {
         moveAt = null;
         Round round = new Round(netmap, self, actual, echoes, wallClock);
         Map<NodeId, Path> paths = new LinkedHashMap<>();
-        for (Member other : netmap.members()) {
+        for (Member other : netmap.agents()) {
             if (!other.id().equals(self.id())) {
                 Path path = round.path(other);
                 if (path != null) {
@@ -261,7 +261,7 @@ public final class Paths {
             this.now = now;
             relays = new Relays(netmap);
             this.netmap = netmap;
-            size = netmap.members().size();
+            size = netmap.agents().size();
             isSpoke = netmap.isHubbed() && !self.isHub();
             hear(netmap);
             hub = isSpoke ? relays.hubOf(self.id(), this::isAlive).orElse(null) : null;
@@ -283,7 +283,7 @@ public final class Paths {
         }
 
         private void hear(Netmap netmap) {
-            for (Member other : netmap.members()) {
+            for (Member other : netmap.agents()) {
                 Session session = session(other);
                 Pair pair = pairs.get(other.id());
                 if (pair == null) {
@@ -322,7 +322,7 @@ public final class Paths {
 
         /** Whether the interfaces have a pair as direct. An agent that starts again leaves it as it finds it. */
         private boolean isDirectNow(Member other, Session session, Netmap netmap) {
-            boolean carried = netmap.members().stream()
+            boolean carried = netmap.agents().stream()
                     .filter(each -> !each.id().equals(other.id()) && each.isHub())
                     .anyMatch(relay -> holds(relay, other));
             return meetsAnyway(other) ? !carried : session.live() && holds(other, other);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drops packets for other nodes that would leave this host by another interface than the fabric's. Routes lead them
@@ -21,11 +22,13 @@ public final class Confinement {
     private final String table;
     private boolean withdrawn;
 
-    /** @param interfaces the interfaces of both planes, whether they exist or not */
-    public Confinement(Firewall firewall, Set<String> interfaces) {
+    /** @param interfaceName that of the main plane; null for a node without one */
+    public Confinement(Firewall firewall, @Nullable String interfaceName) {
         this.firewall = firewall;
-        this.interfaces = new TreeSet<>(interfaces);
-        table = TABLE + String.join("_", this.interfaces);
+        interfaces = interfaceName == null ? Set.of() : Tunnels.allInterfaces(interfaceName);
+        table = interfaceName == null
+                ? TABLE
+                : TABLE + String.join("_", new TreeSet<>(Tunnels.interfaceNames(interfaceName)));
     }
 
     /** Puts the rules into force; a node that is no member any more drops nothing. */

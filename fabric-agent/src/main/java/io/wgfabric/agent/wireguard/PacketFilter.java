@@ -34,11 +34,12 @@ public final class PacketFilter {
      *
      * @param rules the rules of the access policy, for this node
      * @param own this node's addresses
-     * @param behind the networks behind this node, but for the internet
+     * @param behind the networks and devices behind this node, but for the internet
      * @param elsewhere the addresses of other nodes and the networks behind those, where this node only passes packets
      *     on: the receiver decides
      * @param services the TCP ports at which this node serves the fabric itself
      * @param signals the UDP ports at which nodes tell each other of dead ways, and ask for names
+     * @param shared the addresses that this node has as a gateway, where devices ask for names
      */
     public record Scope(
             List<FilterRule> rules,
@@ -46,7 +47,8 @@ public final class PacketFilter {
             List<Prefix> behind,
             List<Prefix> elsewhere,
             Set<Integer> services,
-            Set<Integer> signals) {}
+            Set<Integer> signals,
+            List<Address> shared) {}
 
     /** @param names the names of the interfaces of both planes */
     public PacketFilter(Firewall firewall, String interfaceName, Set<String> names) {

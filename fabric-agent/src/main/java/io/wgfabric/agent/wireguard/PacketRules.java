@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Writes the rules in the table of {@link PacketFilter}, in the language of nftables. A packet is looked up by its
@@ -75,18 +76,34 @@ final class PacketRules {
             open(chain, rules);
             chain(name, chain);
         });
-        StringBuilder arriving = new StringBuilder(512);
-        arriving.append("    type filter hook prerouting priority mangle; policy accept;\n");
-        arriving.append("    iifname != ").append(interfaces).append(" accept\n");
-        arriving.append("    ct direction reply accept\n    ct state related accept\n");
-        to(arriving, wanted.own().stream().map(Address::toPrefix).toList(), "goto itself");
+        List<Prefix> shared = wanted.shared().stream().map(Address::toPrefix).toList();
+        List<Prefix> here = Stream.concat(wanted.own().stream().map(Address::toPrefix), shared.stream())
+                .toList();
+        StringBuilder arriving = hook("prerouting", interfaces);
+        to(arriving, shared, "meta l4proto { tcp, udp } th dport 53 accept");
+        to(arriving, here, "goto itself");
         to(arriving, wanted.behind(), "goto behind");
         to(arriving, wanted.elsewhere(), "accept");
         arriving.append("    goto behind\n");
+        if (!wanted.elsewhere().isEmpty()) {
+            // A hub may itself have an address in another node's network. Packets for it were let in only to be passed
+            // on.
+            StringBuilder staying = hook("input", interfaces);
+            to(staying, here, "accept");
+            to(staying, wanted.behind(), "accept");
+            to(staying, wanted.elsewhere(), "drop");
+            chain("staying", staying);
+        }
         chain("itself", itself.append("    drop\n"));
         chain("behind", behind.append("    drop\n"));
         chain("arriving", arriving);
         return definitions.append(chains).toString();
+    }
+
+    /** Begins a chain that looks at the packets from the fabric that are no answers. */
+    private static StringBuilder hook(String name, String interfaces) {
+        return new StringBuilder("    type filter hook " + name + " priority mangle; policy accept;\n    iifname != "
+                + interfaces + " accept\n    ct direction reply accept\n    ct state related accept\n");
     }
 
     private void chain(String name, StringBuilder rules) {

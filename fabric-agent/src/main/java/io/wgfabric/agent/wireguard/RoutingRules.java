@@ -198,6 +198,10 @@ final class RoutingRules {
         boolean begins = false;
         for (boolean v4 : Files.exists(V6) ? new boolean[] {true, false} : new boolean[] {true}) {
             Shown shown = shown(v4);
+            // An earlier process of this node may have made the rule for a port that is given up later.
+            Set<Rule> ports = new HashSet<>();
+            wireguard(ways, WIREGUARD, PAST_FABRIC, ports);
+            ports.forEach(rule -> made.add(essence(rule.command("add"))));
             List<String> changes = changes(ways, v4, shown, made, interfaces);
             if (!changes.isEmpty()) {
                 changes.stream().map(RoutingRules::essence).forEach(made::add);

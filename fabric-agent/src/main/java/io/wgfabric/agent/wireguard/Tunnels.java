@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** Opens the tunnel that this system can have: the kernel's WireGuard where there is one, else userspace. */
 public final class Tunnels {
@@ -83,6 +84,19 @@ public final class Tunnels {
     public static Set<String> interfaceNames(String interfaceName) {
         InterfaceNames names = InterfaceNames.of(interfaceName);
         return Set.of(names.main(), names.spare());
+    }
+
+    /** Returns the name of the interface for devices, which a node has while it is a gateway. */
+    public static String deviceInterface(String interfaceName) {
+        // The name of a second plane has to fit too, though this tunnel never has one.
+        return interfaceName.substring(0, Math.min(interfaceName.length(), 13)) + "d";
+    }
+
+    /** Returns the names of all interfaces that a node may have: both planes, and the one for devices. */
+    public static Set<String> allInterfaces(String interfaceName) {
+        Set<String> names = new TreeSet<>(interfaceNames(interfaceName));
+        names.add(deviceInterface(interfaceName));
+        return names;
     }
 
     /** @param commandPrefix put before each program that is run, such as {@code ip netns exec NAME} */

@@ -96,7 +96,8 @@ final class NameServerTest {
                 Topology.HUB,
                 null,
                 List.of(rule),
-                dns);
+                dns,
+                null);
         servers.add(new NameServer(at(1), () -> new NameServer.Scope(netmap, List.of())));
     }
 

@@ -49,7 +49,7 @@ class ConfinementTest {
             assertEquals(2, counted(a));
 
             Firewall firewall = new Firewall(new Commands(a.prefix()));
-            Confinement confinement = new Confinement(firewall, Tunnels.interfaceNames(a.interfaceName));
+            Confinement confinement = new Confinement(firewall, a.interfaceName);
             confinement.keep(ways(a));
             assertEquals(2, a.lostOf(2, b.v4));
             assertEquals(2, counted(a));

@@ -28,7 +28,8 @@ class PacketFilterSpeed {
             rules.add(new FilterRule(List.of(from), null, List.of(Ports.parse("tcp/" + (10_000 + i)))));
         }
         rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(Ports.parse("tcp/" + PORT))));
-        return new PacketFilter.Scope(rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819));
+        return new PacketFilter.Scope(
+                rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of());
     }
 
     @Test

@@ -27,7 +27,7 @@ class PacketFilterTest {
 
     private static PacketFilter.Scope scope(Lab.Node node, FilterRule... rules) {
         return new PacketFilter.Scope(
-                List.of(rules), List.of(node.v4, node.v6), node.behind, POOLS, Set.of(7443), Set.of(51_819));
+                List.of(rules), List.of(node.v4, node.v6), node.behind, POOLS, Set.of(7443), Set.of(51_819), List.of());
     }
 
     private static FilterRule from(Lab.Node node, String... ports) {
@@ -115,6 +115,10 @@ class PacketFilterTest {
                             + " add rule ip nat pre tcp dport 8080 redirect to 5432");
             assertFalse(reaches(web, db.v4, 8080), "the port that was asked for counts");
             assertTrue(reaches(web, db.v4, 5432));
+
+            filter.keep(new PacketFilter.Scope(
+                    List.of(), List.of(db.v4), List.of(), db.behind, Set.of(), Set.of(51_819), List.of()));
+            assertFalse(reaches(laptop, PRINTER, 22), "its own address in a network that it only relays to");
 
             filter.keep(null);
             assertTrue(reaches(laptop, db.v4, 22), "no policy: all is open");

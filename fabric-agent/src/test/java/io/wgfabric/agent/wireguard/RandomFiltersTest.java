@@ -109,7 +109,8 @@ class RandomFiltersTest {
                                     List.of(BEHIND),
                                     List.of(),
                                     Set.of(SERVICE),
-                                    Set.of(51_819))));
+                                    Set.of(51_819),
+                                    List.of())));
                     StringBuilder question = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {

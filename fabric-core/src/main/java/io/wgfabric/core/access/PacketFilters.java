@@ -56,6 +56,26 @@ public final class PacketFilters {
         return filter;
     }
 
+    /**
+     * Returns the rules by which a gateway lets packets through to devices, which have no filter of their own.
+     *
+     * @param behind the networks behind those devices
+     */
+    public List<FilterRule> ofDevices(List<Party> devices, List<Prefix> behind) {
+        List<FilterRule> filter = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            List<Prefix> targets = new ArrayList<>(networks(rule.to(), behind));
+            devices.stream()
+                    .filter(device -> device.isMeantBy(rule.to()))
+                    .forEach(device -> targets.addAll(device.prefixes()));
+            if (!targets.isEmpty() && !sources(i).isEmpty()) {
+                filter.add(new FilterRule(sources(i), targets, rule.ports()));
+            }
+        }
+        return filter;
+    }
+
     /** Returns the networks behind a node that selectors mean. */
     private static List<Prefix> networks(List<Selector> to, List<Prefix> behind) {
         TreeSet<Prefix> meant = new TreeSet<>();

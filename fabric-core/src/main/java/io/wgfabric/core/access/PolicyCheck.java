@@ -97,7 +97,7 @@ public final class PolicyCheck {
         return switch (selector.kind()) {
             case TAG -> new Party(null, Role.PEER, Set.of(selector.value()), List.of());
             case NODE -> new Party(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
-            case ROLE -> new Party(null, selector.means(Role.MGMT) ? Role.MGMT : Role.PEER, Set.of(), List.of());
+            case ROLE -> new Party(null, selector.role(), Set.of(), List.of());
             case NETWORK -> Party.of(selector.prefix());
             case INTERNET -> new Party(null, null, Set.of(), List.of());
             case ANY, GROUP -> new Party(null, Role.PEER, Set.of(), List.of());

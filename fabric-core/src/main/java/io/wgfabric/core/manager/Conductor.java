@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Does the work of the leading manager that nobody asks for: makes the quorum follow the membership, raises the
  * cluster's level once every manager knows the next, rotates keys that are old, takes rotations from phase to phase,
- * removes ephemeral nodes that have gone, and ends quarantines whose time is over. Level-triggered and idempotent: each
+ * lets standbys take over, removes ephemeral nodes that have gone and devices that have expired, and ends quarantines whose time is over. Level-triggered and idempotent: each
  * tick looks at what is and does what is missing, so a new leader goes on where the old one died. Confined to the
  * thread that ticks.
  */
@@ -109,9 +109,10 @@ public final class Conductor {
 
     private CompletionStage<?> change = CompletableFuture.completedFuture(null);
     private CompletionStage<?> raise = CompletableFuture.completedFuture(null);
+    private CompletionStage<?> takeover = CompletableFuture.completedFuture(null);
     private CompletionStage<?> turn = CompletableFuture.completedFuture(null);
 
-    /** The commands that end quarantines and are not decided yet. */
+    /** The commands that end quarantines or remove expired devices, and are not decided yet. */
     private final Map<NodeId, CompletionStage<?>> ending = new HashMap<>();
 
     /**
@@ -156,6 +157,7 @@ public final class Conductor {
             turnKeys(view, key);
         }
         rotateOldKeys(view);
+        failOver(view);
         for (Node node : view.nodes()) {
             Rotation rotation = node.rotation();
             if (rotation != null) {
@@ -165,9 +167,30 @@ public final class Conductor {
                 removeIfAway(node, led);
             }
             endQuarantineIfOver(view, node);
+            removeIfExpired(view, node);
         }
         excused.keySet().removeIf(id -> view.node(id).isEmpty());
         watched.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
+    }
+
+    private void failOver(FabricView view) {
+        if (takeover.toCompletableFuture().isDone()) {
+            int number = 0;
+            for (Command command : new Failover(view, presence).due()) {
+                takeover = submit("failover:" + view.revision() + ":" + number++, command);
+            }
+        }
+    }
+
+    private void removeIfExpired(FabricView view, Node node) {
+        Instant expires = node.expires();
+        if (expires != null
+                && !ending.containsKey(node.id())
+                && !later(clock.instant(), view.time()).isBefore(expires)) {
+            ending.put(
+                    node.id(),
+                    submit("expired:" + node.id() + ":" + view.revision(), new RemoveNode(node.id(), "expired")));
+        }
     }
 
     private void rotateOldKeys(FabricView view) {
@@ -388,7 +411,7 @@ public final class Conductor {
         Edition wanted = new Edition(view.edition().epoch(), rotation.since());
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .filter(node -> NetmapViews.concerns(view, rotating, node))
+                .filter(node -> !node.isDevice() && NetmapViews.concerns(view, rotating, node))
                 .map(Node::id)
                 .filter(id -> !isSettled(id, wanted))
                 .toList();

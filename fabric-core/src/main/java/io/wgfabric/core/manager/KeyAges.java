@@ -8,7 +8,6 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.PresharedKeys;
 import io.wgfabric.core.presence.Presence;
-import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,7 +53,7 @@ final class KeyAges {
             if (node.rotation() != null) {
                 return List.of();
             }
-            if (node.isActive()) {
+            if (node.isActive() && !node.isDevice()) {
                 active++;
                 if (isOld(node, age, now) || isOfAnother(node, generation)) {
                     wanting.add(node);
@@ -63,7 +62,7 @@ final class KeyAges {
         }
         return wanting.stream()
                 .filter(node -> isRested(node, age, generation, now))
-                .filter(node -> hasTunnel(presence, node))
+                .filter(node -> presence.hasTunnel(node.id()))
                 // A node that is away could do nothing; it is due when it is back.
                 .filter(node -> presence.status(node.id()) == Presence.Status.ONLINE)
                 .sorted(Comparator.comparing(Node::keysFrom))
@@ -81,16 +80,6 @@ final class KeyAges {
                 .map(Cluster::presharedKeys)
                 .map(PresharedKeys::inForce)
                 .orElse(0);
-    }
-
-    /**
-     * Whether a node takes part in the mesh: one that does not never makes other keys, and would hold up those that
-     * begin with it.
-     */
-    private static boolean hasTunnel(Presence presence, Node node) {
-        return presence.last(node.id())
-                .map(sighting -> !sighting.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
-                .orElse(true);
     }
 
     private static boolean isOld(Node node, @Nullable Duration age, Instant now) {

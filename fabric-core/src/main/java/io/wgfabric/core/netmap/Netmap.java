@@ -10,6 +10,7 @@ import io.wgfabric.api.Dns;
 import io.wgfabric.api.Edition;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
@@ -31,6 +32,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningRules;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
  * @param rules the rules of the access policy, with each group's members in its place; null, as first written, for
  *     none: each node lets in all others
  * @param dns null, as first written, for {@link Dns#FIRST}
+ * @param gateways null while the cluster never had a gateway
  */
 public record Netmap(
         ClusterId cluster,
@@ -72,7 +75,8 @@ public record Netmap(
         @Nullable Topology topology,
         @Nullable Spoke spoke,
         @Nullable List<AccessRule> rules,
-        @Nullable Dns dns) {
+        @Nullable Dns dns,
+        @Nullable Gateways gateways) {
     /**
      * The MTU that fits into an Ethernet frame over IPv6 with WireGuard's 60 bytes and to spare, as wg-quick has it.
      */
@@ -99,7 +103,20 @@ public record Netmap(
             @Nullable List<AuthorityCertificate> authorities,
             @Nullable Topology topology,
             @Nullable Spoke spoke) {
-        this(cluster, epoch, revision, mtu, pools, members, oldestSigner, authorities, topology, spoke, null, null);
+        this(
+                cluster,
+                epoch,
+                revision,
+                mtu,
+                pools,
+                members,
+                oldestSigner,
+                authorities,
+                topology,
+                spoke,
+                null,
+                null,
+                null);
     }
 
     /** Makes the configuration of a mesh in a cluster whose first key is not retired. */
@@ -133,11 +150,34 @@ public record Netmap(
         if (spoke != null) {
             return Optional.ofNullable(spoke.filter());
         }
-        return rules == null
-                ? Optional.empty()
-                : Optional.of(new PacketFilters(
-                                rules, members.stream().map(Member::party).toList(), pools)
-                        .of(self.party(), self.routes() == null ? List.of() : self.routes()));
+        if (rules == null) {
+            return Optional.empty();
+        }
+        PacketFilters filters =
+                new PacketFilters(rules, members.stream().map(Member::party).toList(), pools);
+        List<FilterRule> filter = new ArrayList<>(filters.of(self.party(), self.behind()));
+        if (self.isGateway()) {
+            filter.addAll(filters.ofDevices(
+                    devices().stream().map(Member::party).toList(),
+                    devices().stream()
+                            .flatMap(device -> device.behind().stream())
+                            .toList()));
+        }
+        return Optional.of(filter);
+    }
+
+    /** Returns the members that have an agent, and so have tunnels with each other. */
+    public List<Member> agents() {
+        return gateways == null
+                ? members
+                : members.stream().filter(member -> !member.isDevice()).toList();
+    }
+
+    /** Returns the members that are reached through gateways. */
+    public List<Member> devices() {
+        return gateways == null
+                ? List.of()
+                : members.stream().filter(Member::isDevice).toList();
     }
 
     /** Whether the access policy opens any port of one node to another. */
@@ -176,6 +216,7 @@ public record Netmap(
      * @param hub whether it was told to forward between others, or not to; absent for what its role says
      * @param routes the networks behind it that are sent to it; absent if there are none
      * @param tags those of its tags that the access policy names; absent if there are none
+     * @param gateway the gateway that carries a device; a gateway names itself; absent for other nodes
      */
     public record Member(
             NodeId id,
@@ -189,7 +230,8 @@ public record Netmap(
             @Nullable Rotation rotation,
             @Nullable Boolean hub,
             @Nullable List<Prefix> routes,
-            @Nullable SortedSet<String> tags) {
+            @Nullable SortedSet<String> tags,
+            @Nullable NodeId gateway) {
         public Member {
             Objects.requireNonNull(id);
             Objects.requireNonNull(name);
@@ -214,7 +256,7 @@ public record Netmap(
                 @Nullable Rotation rotation,
                 @Nullable Boolean hub,
                 @Nullable List<Prefix> routes) {
-            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null);
+            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
         }
 
         /** Makes a node that forwards nothing. */
@@ -228,7 +270,7 @@ public record Netmap(
                 Instant joined,
                 @Nullable String api,
                 @Nullable Rotation rotation) {
-            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null, null);
+            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
         }
 
         /** @param tagged the tags that the access policy names */
@@ -249,8 +291,28 @@ public record Netmap(
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
                     node.routes().hub(),
-                    node.routes().approved().isEmpty() ? null : node.routes().approved(),
-                    tags);
+                    node.routes().carried().isEmpty() ? null : node.routes().carried(),
+                    tags,
+                    node.routes().gateway());
+        }
+
+        public boolean isDevice() {
+            return role == Role.DEVICE;
+        }
+
+        /** Whether devices connect to it, as {@link Node#isGateway()} has it. */
+        public boolean isGateway() {
+            return id.equals(gateway) && isHub();
+        }
+
+        /** Returns its addresses and the networks behind it. */
+        public List<Prefix> prefixes() {
+            return Stream.concat(addresses.stream().map(Address::toPrefix), behind().stream())
+                    .toList();
+        }
+
+        private List<Prefix> behind() {
+            return routes == null ? List.of() : routes;
         }
 
         private Party party() {
@@ -313,7 +375,8 @@ public record Netmap(
                         : cluster.meshPolicy().topology(),
                 null,
                 cluster.accessPolicy().map(AccessPolicy::resolved).orElse(null),
-                cluster.dns().equals(Dns.FIRST) ? null : cluster.dns());
+                cluster.dns().equals(Dns.FIRST) ? null : cluster.dns(),
+                cluster.gateways());
     }
 
     /**
@@ -377,7 +440,8 @@ public record Netmap(
                 topology,
                 newSpoke,
                 newSpoke == null ? rules : null,
-                dns);
+                dns,
+                gateways);
     }
 
     /**

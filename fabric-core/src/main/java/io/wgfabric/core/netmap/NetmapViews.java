@@ -56,14 +56,14 @@ public final class NetmapViews {
                                 .toList(),
                         cluster.pools());
         List<Prefix> behind = new ArrayList<>();
-        for (Node node : view.routers()) {
+        for (Node node : cluster.gateways() == null ? view.routers() : view.nodes()) {
             if (!node.isActive()) {
                 continue;
             }
             if (isShown(node)) {
                 shown.add(Member.of(node, tagged));
             } else {
-                behind.addAll(node.routes().approved());
+                behind.addAll(node.routes().carried());
             }
         }
         behind.removeIf(route -> route.length() == 0);
@@ -96,8 +96,9 @@ public final class NetmapViews {
                 .isPresent();
     }
 
+    /** Whether spokes are told of a node. They have to know from which gateway the packets of a device come. */
     private static boolean isShown(Node node) {
-        return node.isHub() || node.isManager();
+        return node.isHub() || node.isManager() || node.isDevice();
     }
 
     public Edition edition() {
@@ -115,7 +116,7 @@ public final class NetmapViews {
         members.sort(Comparator.comparing(Member::id));
         List<FilterRule> filter = filters == null
                 ? null
-                : filters.of(Party.of(self), self.routes().approved());
+                : filters.of(Party.of(self), self.routes().carried());
         return header.with(header.revision(), members, new Netmap.Spoke(node, routes, filter));
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.core.presence;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.Log;
+import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
@@ -113,11 +114,37 @@ public final class Presence {
         }
     }
 
+    /**
+     * The newest handshake of a device with any gateway.
+     *
+     * @param at the time of the report
+     */
+    public record Visit(NodeId gateway, Instant at, DeviceReport report) {
+        /** The time for which WireGuard uses a session (REJECT_AFTER_TIME). */
+        private static final Duration SESSION = Duration.ofMinutes(3);
+
+        public Instant handshake() {
+            return at.minusMillis(report.handshakeMillis());
+        }
+
+        public boolean isLive(Instant now) {
+            return handshake().plus(SESSION).isAfter(now);
+        }
+
+        private static Visit newer(Visit one, Visit other) {
+            boolean later = one.gateway.equals(other.gateway)
+                    ? other.at.isAfter(one.at)
+                    : other.handshake().isAfter(one.handshake());
+            return later ? other : one;
+        }
+    }
+
     private static final TypeReference<List<Told>> TOLD = new TypeReference<>() {};
 
     private final Map<NodeId, Sighting> sightings = new ConcurrentHashMap<>();
     private final Map<NodeId, Sighting> untold = new ConcurrentHashMap<>();
     private final Map<NodeId, SaidPairs> untoldPairs = new ConcurrentHashMap<>();
+    private final Map<NodeId, Visit> visits = new ConcurrentHashMap<>();
     private final PairTable pairs;
 
     /** The time when this manager first asked after a node of which it has not heard: its silence counts from then. */
@@ -168,7 +195,18 @@ public final class Presence {
 
     private Sighting merge(NodeId node, Sighting fresh) {
         missed.remove(node);
+        Heartbeat.Carrying carrying = fresh.heartbeat().carrying();
+        if (carrying != null) {
+            carrying.devices()
+                    .forEach(
+                            report -> visits.merge(report.device(), new Visit(node, fresh.at(), report), Visit::newer));
+        }
         return Objects.requireNonNull(sightings.merge(node, fresh, Sighting::merged));
+    }
+
+    /** Returns the newest handshake of a device; empty if no gateway has told this manager of one. */
+    public Optional<Visit> visit(NodeId device) {
+        return Optional.ofNullable(visits.get(device));
     }
 
     public Optional<Sighting> last(NodeId node) {
@@ -186,6 +224,13 @@ public final class Presence {
             return Status.OFFLINE;
         }
         return heard && silence.compareTo(SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
+    }
+
+    /** Whether a node takes part in the mesh; that is assumed of one that has not been heard. */
+    public boolean hasTunnel(NodeId node) {
+        return last(node)
+                .filter(sighting -> sighting.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
+                .isEmpty();
     }
 
     public boolean isOffline(NodeId node) {
@@ -209,6 +254,7 @@ public final class Presence {
         untold.keySet().removeIf(node -> !isMember.test(node));
         missed.keySet().removeIf(node -> !isMember.test(node));
         untoldPairs.keySet().removeIf(node -> !isMember.test(node));
+        visits.keySet().removeIf(node -> !isMember.test(node));
         pairs.retain(isMember);
     }
 

@@ -174,7 +174,7 @@ public record AddressBook(
         return Optional.ofNullable(found).map(address -> new Given(address, lease(address, node)));
     }
 
-    private @Nullable Address fresh(boolean v4) {
+    @Nullable Address fresh(boolean v4) {
         for (Pool pool : pools) {
             Address first = pool.prefix().isV4() == v4 ? free.firstOf(pool) : null;
             if (first != null) {
@@ -215,7 +215,7 @@ public record AddressBook(
      *
      * @param name the name of the node that shall have it; null if it is not known yet
      */
-    @Nullable String refusalOf(Address address, @Nullable NodeName name, TokenId token, Instant now) {
+    @Nullable String refusalOf(Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
         String unusable = unusable(address);
         if (unusable != null) {
             return unusable;
@@ -231,7 +231,7 @@ public record AddressBook(
                     : "address " + address + " is reserved for node " + owner + "; choose another";
         }
         Pause pause = pauseOf(address, now);
-        if (pause == null || token.equals(pause.token())) {
+        if (pause == null || (token != null && token.equals(pause.token()))) {
             return null;
         }
         return pause.token() != null

@@ -6,6 +6,7 @@ import io.wgfabric.api.Command.AddPool;
 import io.wgfabric.api.Command.ReleaseAddress;
 import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -158,6 +159,9 @@ final class AddressRules {
             return Verdict.refused(address, Reason.INVALID, unusable);
         }
         NodeName owner = book.reserved().get(address);
+        if (Gateways.NAME.equals(owner) && LevelRules.isAt(draft, Levels.SITES)) {
+            return taken(address, "is that of the gateways, and stands in the files of devices");
+        }
         if (owner != null) {
             draft.addresses = book.unreserve(address);
             draft.events.add(new Event.AddressReleased(address));

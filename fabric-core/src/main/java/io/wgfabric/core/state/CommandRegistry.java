@@ -145,7 +145,21 @@ public final class CommandRegistry {
                     Command.ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsRules::change),
-            kind("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsRules::setUpstream));
+            kind("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsRules::setUpstream),
+            kind("use-router/1", 7, Command.UseRouter.class, c -> system(c.node()), MeshRules::use),
+            kind(
+                    "set-gateways/1",
+                    7,
+                    Command.SetGateways.class,
+                    c -> admins("gateways").orOfManagers(),
+                    DeviceRules::setGateways),
+            kind(
+                    "add-device/1",
+                    7,
+                    Command.AddDevice.class,
+                    c -> new Need(c.device().id(), null, true, true),
+                    DeviceRules::add),
+            kind("move-devices/1", 7, Command.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move));
 
     private static final Map<Class<?>, Kind<?>> BY_TYPE =
             KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));

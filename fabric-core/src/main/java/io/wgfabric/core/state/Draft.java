@@ -114,6 +114,7 @@ final class Draft {
     /** @param cause the reason, for people */
     void removeNode(Node node, String cause) {
         members = members.minus(node);
+        secrets = secrets.minus(DeviceRules.secretOf(node.id()));
         for (Address address : node.addresses()) {
             addresses = addresses.takeBack(address, time.plus(Limits.ADDRESS_COOL_DOWN));
         }

@@ -6,6 +6,7 @@ import io.wgfabric.api.Command.JoinNode;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
@@ -32,15 +33,12 @@ final class JoinRules {
         }
         Token token = command.token() == null ? null : draft.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>();
-        Verdict exhausted = giveAddresses(draft, command, token, addresses);
+        Verdict exhausted = giveAddresses(draft, command.node(), command.name(), token, addresses);
         if (exhausted != null) {
             return exhausted;
         }
-        if (token != null) {
-            draft.tokens = draft.tokens.plus(
-                    token.id(), token.withUse(Draft.lineage(token).plus(command.node())));
-        }
-        NodeName name = nameOf(command);
+        use(draft, token, command.node());
+        NodeName name = nameOf(command.node(), command.name());
         boolean pending = token != null && token.needsApproval();
         SortedSet<String> tags = token == null ? Collections.emptySortedSet() : token.tags();
         draft.addNode(new Node(
@@ -54,9 +52,7 @@ final class JoinRules {
                         draft.time,
                         token != null && token.ephemeral(),
                         token == null ? null : token.grace()),
-                pending
-                        ? new Node.Standing(Node.State.PENDING, draft.time, "waits for approval", null, actor)
-                        : new Node.Standing(Node.State.ACTIVE, draft.time, "joined", null, actor),
+                standing(draft, token),
                 new Node.Keying(PresharedKeyRules.published(draft, command.keys()), null, null),
                 new Node.Reach(command.endpoints(), command.services(), null)));
         return Verdict.accepted(
@@ -66,10 +62,23 @@ final class JoinRules {
                         + (pending ? ", waits for approval" : ""));
     }
 
-    private static NodeName nameOf(JoinNode command) {
-        return command.name() != null
-                ? command.name()
-                : new NodeName(command.node().text());
+    /** Counts a use of the token by a node, if there is a token. */
+    static void use(Draft draft, @Nullable Token token, NodeId node) {
+        if (token != null) {
+            draft.tokens = draft.tokens.plus(
+                    token.id(), token.withUse(Draft.lineage(token).plus(node)));
+        }
+    }
+
+    /** Returns the state in which a node begins. */
+    static Node.Standing standing(Draft draft, @Nullable Token token) {
+        return token != null && token.needsApproval()
+                ? new Node.Standing(Node.State.PENDING, draft.time, "waits for approval", null, draft.actor)
+                : new Node.Standing(Node.State.ACTIVE, draft.time, "joined", null, draft.actor);
+    }
+
+    private static NodeName nameOf(NodeId node, @Nullable NodeName asked) {
+        return asked != null ? asked : new NodeName(node.text());
     }
 
     private static @Nullable Verdict refusalOf(Draft draft, Actor actor, JoinNode command) {
@@ -99,25 +108,9 @@ final class JoinRules {
         if (tooOld != null) {
             return tooOld;
         }
-        if (draft.nodes().containsKey(command.node())) {
-            return Verdict.refused(command.node(), Reason.NODE_EXISTS, "this node is a member already");
-        }
-        Verdict named = NodeRules.refusalOf(draft, command.node(), nameOf(command));
-        if (named != null) {
-            return named;
-        }
-        for (Plane plane : Plane.values()) {
-            NodeId holder = draft.holderOf(command.keys().on(plane));
-            if (holder != null) {
-                return Verdict.refused(
-                        command.node(),
-                        Reason.KEY_TAKEN,
-                        "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
-            }
-        }
-        if (draft.nodes().size() >= Limits.NODES) {
-            return Verdict.refused(
-                    command.node(), Reason.LIMIT_REACHED, "the cluster has " + Limits.NODES + " nodes, its limit");
+        Verdict taken = refusalOf(draft, command.node(), nameOf(command.node(), command.name()), command.keys());
+        if (taken != null) {
+            return taken;
         }
         if (command.role() == Role.MGMT
                 && draft.nodes().values().stream().filter(Node::isManager).count() >= Limits.MANAGERS) {
@@ -129,17 +122,41 @@ final class JoinRules {
         return null;
     }
 
+    /** Returns why there is no room for a node of this id, name and keys; null if there is. */
+    static @Nullable Verdict refusalOf(Draft draft, NodeId node, NodeName name, NodeKeys keys) {
+        if (draft.nodes().containsKey(node)) {
+            return Verdict.refused(node, Reason.NODE_EXISTS, "this node is a member already");
+        }
+        Verdict named = NodeRules.refusalOf(draft, node, name);
+        if (named != null) {
+            return named;
+        }
+        for (Plane plane : Plane.values()) {
+            NodeId holder = draft.holderOf(keys.on(plane));
+            if (holder != null) {
+                return Verdict.refused(
+                        node,
+                        Reason.KEY_TAKEN,
+                        "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
+            }
+        }
+        if (draft.nodes().size() >= Limits.NODES) {
+            return Verdict.refused(node, Reason.LIMIT_REACHED, "the cluster has " + Limits.NODES + " nodes, its limit");
+        }
+        return null;
+    }
+
     /** Gives one address of each family that has a pool; returns the refusal, if one cannot be given. */
-    private static @Nullable Verdict giveAddresses(
-            Draft draft, JoinNode command, @Nullable Token token, List<Address> into) {
-        NodeId node = command.node();
+    static @Nullable Verdict giveAddresses(
+            Draft draft, NodeId node, @Nullable NodeName asked, @Nullable Token token, List<Address> into) {
+        NodeName name = nameOf(node, asked);
         Address fixed = token == null ? null : token.address();
         for (boolean v4 : new boolean[] {true, false}) {
             if (!draft.addresses.hasPool(v4)) {
                 continue;
             }
             if (token != null && fixed != null && fixed.isV4() == v4) {
-                String taken = draft.addresses.refusalOf(fixed, nameOf(command), token.id(), draft.time);
+                String taken = draft.addresses.refusalOf(fixed, name, token.id(), draft.time);
                 if (taken != null) {
                     return Verdict.refused(node, Reason.ADDRESS_TAKEN, taken);
                 }
@@ -148,13 +165,13 @@ final class JoinRules {
                 continue;
             }
             // Nobody else can have the reserved address: a member of this name would have kept this one from joining.
-            Address reserved = draft.addresses.reservedFor(nameOf(command), v4);
+            Address reserved = draft.addresses.reservedFor(name, v4);
             if (reserved != null) {
                 draft.addresses = draft.addresses.lease(reserved, node);
                 into.add(reserved);
                 continue;
             }
-            Address former = formerAddress(draft, command, token, v4);
+            Address former = formerAddress(draft, asked, token, v4);
             if (former != null) {
                 draft.addresses = draft.addresses.lease(former, node);
                 into.add(former);
@@ -174,7 +191,8 @@ final class JoinRules {
      * Returns the address of a removed ephemeral node, if this one is its successor, by token and name, and nobody else
      * has or shall have the address: others may still send there, and mean this one.
      */
-    private static @Nullable Address formerAddress(Draft draft, JoinNode command, @Nullable Token token, boolean v4) {
+    private static @Nullable Address formerAddress(
+            Draft draft, @Nullable NodeName name, @Nullable Token token, boolean v4) {
         if (token == null || !token.ephemeral() || !LevelRules.isAt(draft, Levels.LASTING)) {
             return null;
         }
@@ -182,7 +200,7 @@ final class JoinRules {
                 .removedNodes
                 .newest(gone -> gone.ephemeral()
                         && token.id().equals(gone.token())
-                        && gone.name().equals(command.name()))
+                        && gone.name().equals(name))
                 .stream()
                 .flatMap(gone -> gone.addresses().stream())
                 .filter(address -> address.isV4() == v4 && draft.addresses.isAtRest(address, draft.time))

@@ -13,6 +13,7 @@ package io.wgfabric.core.state;
  *   <li>5: access policies; nodes can be renamed, tagged, and let in again after a long absence; a manager can make an
  *       admin.
  *   <li>6: private domains have name servers of their own.
+ *   <li>7: devices and their gateways; several routers for one network.
  * </ul>
  */
 public final class Levels {
@@ -20,7 +21,7 @@ public final class Levels {
     public static final int FIRST = 1;
 
     /** The highest level that this software knows. */
-    public static final int NEWEST = 6;
+    public static final int NEWEST = 7;
 
     /**
      * The level from which on the state's time follows the clocks of a majority, and answers age by the running time.
@@ -35,6 +36,9 @@ public final class Levels {
 
     /** The level from which on a manager may make operators, and an ephemeral node's successor has its address. */
     public static final int LASTING = 5;
+
+    /** The level from which on the networks of two nodes overlap only if an operator says that they are one site. */
+    public static final int SITES = 7;
 
     private Levels() {}
 }

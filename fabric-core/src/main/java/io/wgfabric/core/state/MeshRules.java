@@ -2,6 +2,7 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.ApproveRoutes;
 import io.wgfabric.api.Command.OfferRoutes;
 import io.wgfabric.api.Command.SetHub;
@@ -9,11 +10,11 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Routing;
 import io.wgfabric.api.Topology;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -168,6 +169,17 @@ final class MeshRules {
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
             return Verdict.refused(node.id(), Reason.INVALID, "a network is named twice");
         }
+        if (node.isDevice()) {
+            // A device cannot offer anything, so the operator does it in its place.
+            String wrong = command.networks().stream().anyMatch(network -> network.length() == 0)
+                    ? "an exit node needs an agent"
+                    : refusalOf(draft, command.networks());
+            if (wrong != null) {
+                return Verdict.refused(node.id(), Reason.INVALID, wrong);
+            }
+            node = node.withRouting(node.routes().withOffered(command.networks()));
+        }
+        List<Prefix> standby = new ArrayList<>();
         for (Prefix network : command.networks()) {
             if (LevelRules.isAt(draft, Levels.FAIR) && pools(draft).contains(network)) {
                 return Verdict.refused(
@@ -183,30 +195,76 @@ final class MeshRules {
                         "node " + node.name() + " does not offer " + network + "; it offers "
                                 + node.routes().offered());
             }
-            NodeId other = routerOf(draft, network, node.id());
-            if (other != null) {
-                return Verdict.refused(
-                        node.id(), Reason.ADDRESS_TAKEN, network + " is routed through node " + other + " already");
+            if (network.length() == 0 || node.routes().approved().contains(network)) {
+                // There may be many exit nodes, since each machine chooses one for itself.
+                continue;
+            }
+            for (Node other : draft.nodes().values()) {
+                String overlap = command.sameSite() != null || other.id().equals(node.id())
+                        ? null
+                        : overlap(draft, network, other);
+                if (overlap != null) {
+                    return Verdict.refused(node.id(), Reason.ADDRESS_TAKEN, overlap);
+                }
+                if (other.routes().carried().contains(network)) {
+                    standby.add(network);
+                }
             }
         }
-        draft.changeNode(node.withRouting(node.routes().withApproved(command.networks())));
+        Routing routes = node.routes().withApproved(command.networks());
+        for (Prefix network : standby) {
+            routes = routes.carrying(network, false);
+        }
+        draft.changeNode(node.withRouting(routes));
         return Verdict.accepted(node.id(), "routes " + command.networks());
     }
 
-    /**
-     * Returns another node through which a network is routed, or null. A part of it may be routed elsewhere: the longer
-     * prefix counts. There may be many exit nodes, since each machine chooses one for itself.
-     */
-    private static @Nullable NodeId routerOf(Draft draft, Prefix network, NodeId but) {
-        if (network.length() == 0) {
-            return null;
+    /** Returns why a network cannot be approved beside those of another node; null if it can. */
+    private static @Nullable String overlap(Draft draft, Prefix network, Node other) {
+        List<Prefix> approved = other.routes().approved();
+        if (!LevelRules.isAt(draft, Levels.SITES)) {
+            return approved.contains(network) ? network + " is routed through node " + other.id() + " already" : null;
         }
-        for (Node node : draft.nodes().values()) {
-            if (!node.id().equals(but) && node.routes().approved().contains(network)) {
-                return node.id();
+        return approved.stream()
+                .filter(each -> each.length() > 0 && each.overlaps(network))
+                .findFirst()
+                .map(each -> network + " overlaps with " + each + " behind " + other.name()
+                        + "; if both lead to the same machines, approve it with --same-site, else renumber one site")
+                .orElse(null);
+    }
+
+    /**
+     * Gives the networks of a router that goes to its standbys, in the same decision: a network that is in no configuration
+     * is not routed into the fabric, and its packets would leave in the clear.
+     */
+    static void handOver(Draft draft, Node going) {
+        for (Prefix network : going.routes().carried()) {
+            draft.nodes().values().stream()
+                    .filter(node -> node.isActive()
+                            && node.routes().approved().contains(network)
+                            && !node.routes().carried().contains(network))
+                    .findFirst()
+                    .ifPresent(standby -> use(draft, new Command.UseRouter(standby.id(), network)));
+        }
+    }
+
+    static Verdict use(Draft draft, Command.UseRouter command) {
+        Node node = draft.nodes().get(command.node());
+        Prefix network = command.network();
+        if (node == null
+                || !node.isActive()
+                || network.length() == 0
+                || !node.routes().approved().contains(network)) {
+            return Verdict.refused(
+                    command.node(), Reason.NODE_WRONG_STATE, "this node does not stand by for " + network);
+        }
+        for (Node router : draft.nodes().values()) {
+            if (router.routes().approved().contains(network)) {
+                draft.changeNode(router.withRouting(
+                        router.routes().carrying(network, router.id().equals(node.id()))));
             }
         }
-        return null;
+        return Verdict.accepted(node.id(), "carries " + network);
     }
 
     /** Returns the approved network that a new pool would overlap with, or null. */

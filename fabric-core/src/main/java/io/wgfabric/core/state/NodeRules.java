@@ -6,6 +6,7 @@ import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.Command.UpdateNode;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -52,6 +53,7 @@ final class NodeRules {
             return lastManager(node.id(), "removed");
         }
         draft.removeNode(node, command.reason());
+        MeshRules.handOver(draft, node);
         PresharedKeyRules.dropUnused(draft);
         if (node.rotation() != null) {
             RotationRules.goOn(draft);
@@ -123,6 +125,10 @@ final class NodeRules {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
             return Verdict.refused(
                     node, Reason.INVALID, "the name " + name + " reads like a node's id; choose another");
+        }
+        if (name.equals(Gateways.NAME) && LevelRules.isAt(draft, Levels.SITES)) {
+            return Verdict.refused(
+                    node, Reason.NAME_TAKEN, "the name " + name + " is the fabric's own; choose another");
         }
         if (DnsRules.isTaken(draft, name)) {
             return Verdict.refused(

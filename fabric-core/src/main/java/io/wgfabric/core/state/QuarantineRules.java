@@ -96,6 +96,7 @@ final class QuarantineRules {
     private static void cutOff(Draft draft, Node node, String reason, @Nullable Instant until) {
         draft.changeNode(
                 node.withRotation(null).withState(Node.State.QUARANTINED, draft.time, reason, until, draft.actor));
+        MeshRules.handOver(draft, node);
     }
 
     static Verdict release(Draft draft, ReleaseNode command) {

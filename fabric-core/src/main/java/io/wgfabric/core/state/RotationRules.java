@@ -27,6 +27,13 @@ final class RotationRules {
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
+        if (node.isDevice()) {
+            return Verdict.refused(
+                    node.id(),
+                    Reason.INVALID,
+                    "the key of device " + node.name()
+                            + " is in its file; for a new one remove the device and add it again");
+        }
         if (!node.isActive()) {
             return Verdict.refused(
                     node.id(),

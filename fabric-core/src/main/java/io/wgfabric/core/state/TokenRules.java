@@ -115,6 +115,9 @@ final class TokenRules {
             return "a manager has the cluster's secrets once it has joined, so there is no waiting for approval; give"
                     + " its token one use and a short life instead";
         }
+        if (command.ephemeral() && command.role() == Role.DEVICE) {
+            return "a device sends no heartbeats, so it cannot be ephemeral";
+        }
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()

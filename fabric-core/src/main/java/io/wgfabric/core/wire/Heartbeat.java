@@ -2,7 +2,9 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Edition;
+import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import java.util.List;
 import java.util.Objects;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param pairs some of the node's pairs, other ones the next time until all have had their turn; null from a node that
  *     says nothing of single pairs
  * @param open the reason why the node lets in more than the access policy says; null if it does not
+ * @param carrying null from a node that no manager has asked for it, see {@link HeartbeatAnswer.Duty}
  */
 public record Heartbeat(
         long epoch,
@@ -42,7 +45,8 @@ public record Heartbeat(
         @Nullable Long refused,
         @Nullable List<NodeId> awaits,
         @Nullable List<PairReport> pairs,
-        @Nullable String open) {
+        @Nullable String open,
+        @Nullable Carrying carrying) {
     /**
      * The header that names the program from which a node's requests come, with a number of its own choice: so a
      * manager notices a copied machine.
@@ -94,6 +98,25 @@ public record Heartbeat(
 
         private static boolean isNegative(@Nullable Long value) {
             return value != null && value < 0;
+        }
+    }
+
+    /**
+     * The report of a gateway, or of a router that has a standby.
+     *
+     * @param unreachable those of its networks to which it has no working line
+     * @param devices at most {@link #MAX_DEVICES}: first those with a new handshake, then the others in turn
+     */
+    public record Carrying(List<Prefix> unreachable, List<DeviceReport> devices) {
+        public static final int MAX_DEVICES = 64;
+
+        public Carrying {
+            unreachable = List.copyOf(unreachable);
+            devices = List.copyOf(devices);
+            if (unreachable.size() > Limits.ROUTES || devices.size() > MAX_DEVICES) {
+                throw new IllegalArgumentException(
+                        "a heartbeat tells of at most " + Limits.ROUTES + " networks and " + MAX_DEVICES + " devices");
+            }
         }
     }
 
@@ -153,7 +176,7 @@ public record Heartbeat(
             @Nullable List<PairReport> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                null);
+                null, null);
     }
 
     /** Returns this heartbeat without a word of single pairs. */
@@ -162,7 +185,7 @@ public record Heartbeat(
                 ? this
                 : new Heartbeat(
                         epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits,
-                        null, open);
+                        null, open, carrying);
     }
 
     /** Whether every pair is where this state and all before it want it. */
@@ -180,5 +203,12 @@ public record Heartbeat(
                 && awaits.stream().allMatch(away)
                 && !new Edition(epoch, applied).isBefore(edition);
         return forThosePresent || isSettledAt(edition);
+    }
+
+    /** Returns this heartbeat as it counts from a node that was not asked what it carries. */
+    public Heartbeat withoutCarrying() {
+        return new Heartbeat(
+                epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
+                open, null);
     }
 }

@@ -1,6 +1,9 @@
 package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,5 +11,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seen the endpoint of the node's WireGuard on the main plane, as this manager's own one sees it; null if the
  *     two have no session
+ * @param duty null for a node whose work no other one would take over
  */
-public record HeartbeatAnswer(@Nullable Endpoint seen) {}
+public record HeartbeatAnswer(
+        @Nullable Endpoint seen, @Nullable Duty duty) {
+    /**
+     * Asks a node for a heartbeat each second, with {@link Heartbeat.Carrying}.
+     *
+     * @param networks those that it shares with another router
+     * @param calls the devices of a gateway that has gone; this one shall begin a handshake with them
+     */
+    public record Duty(List<Prefix> networks, List<Call> calls) {}
+
+    /** A device, and the endpoint at which it was last seen. */
+    public record Call(NodeId device, Endpoint endpoint) {}
+}

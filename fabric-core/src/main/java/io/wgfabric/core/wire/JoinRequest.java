@@ -32,7 +32,7 @@ public record JoinRequest(
         Objects.requireNonNull(request);
         Objects.requireNonNull(token);
         Objects.requireNonNull(role);
-        Objects.requireNonNull(keys);
+        keys.requireOfAgent(role);
         Objects.requireNonNull(endpoints);
         Objects.requireNonNull(certificateRequest);
     }

@@ -2,6 +2,7 @@ package io.wgfabric.core.wire;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
@@ -42,6 +43,7 @@ public record NodeRow(
         @JsonUnwrapped Joining joining,
         @JsonUnwrapped Forwarding forwarding,
         Instant keysSince,
+        @Nullable DeviceState device,
         @Nullable Boolean stale) {
 
     /**
@@ -116,10 +118,31 @@ public record NodeRow(
     public record Forwarding(
             boolean hub,
             @Nullable List<Prefix> offeredRoutes,
-            @Nullable List<Prefix> routes) {}
+            @Nullable List<Prefix> routes,
+            @Nullable List<Prefix> standbyRoutes) {}
+
+    /**
+     * The state of a device; its {@code lastSeen} is its newest handshake.
+     *
+     * @param gateway the one that carries it
+     * @param endpoint the address from which it came; absent before its first handshake
+     * @param receivedBytes the bytes that it got from the gateway of that handshake
+     * @param sentBytes the bytes that it sent there
+     */
+    public record DeviceState(
+            @Nullable NodeName gateway,
+            @Nullable Instant expires,
+            @Nullable Endpoint endpoint,
+            long receivedBytes,
+            long sentBytes) {}
 
     public static NodeRow of(
-            Node node, Status status, @Nullable Instant lastSeen, @Nullable Heard heard, @Nullable Boolean stale) {
+            Node node,
+            Status status,
+            @Nullable Instant lastSeen,
+            @Nullable Heard heard,
+            @Nullable DeviceState device,
+            @Nullable Boolean stale) {
         Rotation turn = node.rotation();
         Long grace = node.ephemeral() ? node.graceOrDefault().toSeconds() : null;
         List<Prefix> offered = node.routes().offered();
@@ -139,8 +162,13 @@ public record NodeRow(
                 node.services(),
                 node.keys(),
                 new Joining(node.tags(), node.ephemeral(), grace, node.token(), node.joined()),
-                new Forwarding(node.isHub(), offered.isEmpty() ? null : offered, approved.isEmpty() ? null : approved),
+                new Forwarding(
+                        node.isHub(),
+                        offered.isEmpty() ? null : offered,
+                        approved.isEmpty() ? null : approved,
+                        node.routes().standby()),
                 node.keysFrom(),
+                device,
                 stale);
     }
 }

@@ -105,9 +105,13 @@ public record TokenRow(
      * @param token the text to hand out
      * @param joinCommand the command to run on the machine that shall join
      */
-    public record TokenCreated(@JsonUnwrapped TokenRow row, String token, String joinCommand) {
+    public record TokenCreated(
+            @JsonUnwrapped TokenRow row,
+            String token,
+            String joinCommand,
+            @Nullable String qr) {
         public static TokenCreated of(TokenRow row, String text) {
-            return new TokenCreated(row, text, TokenRow.joinCommand(Role.parse(row.role()), text));
+            return new TokenCreated(row, text, TokenRow.joinCommand(Role.parse(row.role()), text), null);
         }
 
         @Override

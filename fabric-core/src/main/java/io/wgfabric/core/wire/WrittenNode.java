@@ -39,7 +39,8 @@ public record WrittenNode(
         @Nullable Actor stateBy,
         @Nullable Duration grace,
         @Nullable Routing routing,
-        @Nullable Instant keysSince) {
+        @Nullable Instant keysSince,
+        @Nullable Duration ttl) {
 
     public static WrittenNode of(Node node) {
         Node.Standing standing = node.standing();
@@ -64,7 +65,8 @@ public record WrittenNode(
                 standing.by(),
                 origin.grace(),
                 node.reach().routing(),
-                node.keying().since());
+                node.keying().since(),
+                origin.ttl());
     }
 
     public Node toNode() {
@@ -72,7 +74,7 @@ public record WrittenNode(
                 id,
                 name,
                 tags,
-                new Node.Origin(role, addresses, token, joined, ephemeral, grace),
+                new Node.Origin(role, addresses, token, joined, ephemeral, grace, ttl),
                 new Node.Standing(state, stateSince, stateCause, stateUntil, stateBy),
                 new Node.Keying(keys, keysSince, rotation),
                 new Node.Reach(endpoints, services, routing));

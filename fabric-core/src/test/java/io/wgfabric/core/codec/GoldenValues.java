@@ -7,10 +7,12 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.Device;
 import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.MeshPolicy;
 import io.wgfabric.api.NodeEndpoints;
@@ -41,6 +43,7 @@ import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.state.CommandRegistry;
+import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Levels;
 import java.time.Duration;
@@ -103,6 +106,9 @@ public final class GoldenValues {
 
     private static final Dns.Upstream UPSTREAM =
             new Dns.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+
+    public static final Gateways GATEWAYS =
+            new Gateways(Commands.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
 
     private GoldenValues() {}
 
@@ -233,6 +239,49 @@ public final class GoldenValues {
                 "change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new NodeName("old"))));
         commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
         commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
+        Prefix site = Prefix.parse("192.168.7.0/24");
+        Bytes sealedKey = Bytes.parseHex("0102");
+        Device device = new Device(
+                NodeId.of(9),
+                new NodeName("shop-7"),
+                Commands.key(9),
+                List.of(Address.parse("10.8.0.2")),
+                new TreeSet<>(List.of("shop")),
+                List.of(site),
+                true,
+                Duration.ofDays(90),
+                sealedKey);
+
+        commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
+        commands.put("use-router-1", new Command.UseRouter(device.id(), site));
+        commands.put(
+                "set-gateways-1",
+                new Command.SetGateways(
+                        GATEWAYS,
+                        List.of(NodeId.of(1)),
+                        1,
+                        sealedKey,
+                        List.of(Prefix.parse("10.8.0.0/24")),
+                        List.of(device)));
+        commands.put("add-device-1", new Command.AddDevice(TokenId.of(1), device, 1));
+        commands.put(
+                "set-gateways-1-nulls", new Command.SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+        commands.put(
+                "add-device-1-nulls",
+                new Command.AddDevice(
+                        null,
+                        new Device(
+                                device.id(),
+                                device.name(),
+                                device.key(),
+                                List.of(),
+                                new TreeSet<>(),
+                                List.of(),
+                                false,
+                                null,
+                                null),
+                        1));
+        commands.put("move-devices-1", new Command.MoveDevices(NodeId.of(1), List.of(device.id())));
         commands.put("set-policy-1-none", new Command.SetPolicy(null));
         return commands;
     }
@@ -308,6 +357,36 @@ public final class GoldenValues {
                                         List.of(Prefix.parse("0.0.0.0/0")),
                                         List.of(Ports.parse("tcp/443")))))));
         netmaps.put("netmap-1-spoke", ofHubs(new Netmap.Spoke(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
+        Netmap.Member device = new Netmap.Member(
+                NodeId.of(9),
+                new NodeName("phone"),
+                Role.DEVICE,
+                List.of(Address.parse("10.8.0.2")),
+                new NodeKeys(key(9), key(9)),
+                NodeEndpoints.NONE,
+                TIME,
+                null,
+                null,
+                null,
+                null,
+                null,
+                NODE);
+        netmaps.put(
+                "netmap-1-devices",
+                new Netmap(
+                        netmap().cluster(),
+                        1,
+                        new Revision(42),
+                        1420,
+                        netmap().pools(),
+                        List.of(device),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        GATEWAYS));
         return netmaps;
     }
 
@@ -401,13 +480,15 @@ public final class GoldenValues {
                         null,
                         null,
                         null,
-                        new TreeSet<>(List.of("web")))),
+                        new TreeSet<>(List.of("web")),
+                        null)),
                 null,
                 null,
                 spoke == null ? null : Topology.HUB,
                 spoke,
                 spoke == null ? POLICY.resolved() : null,
-                spoke == null ? DNS : null);
+                spoke == null ? DNS : null,
+                null);
     }
 
     /** Returns a netmap of hubs and routes; as one spoke has it, if there is one. */

@@ -69,6 +69,7 @@ public final class GoldenState {
         all.put("state-1-routine", States.draft(state()).toState(requests(), audit(null), audit(NODE.text())));
         all.put("state-1-policy", withPolicy());
         all.put("state-1-running", States.with(state(), requests().at(LATER)));
+        all.put("state-1-devices", withDevice());
         return all;
     }
 
@@ -181,6 +182,23 @@ public final class GoldenState {
     /** Returns a state in the middle of a rotation of a signing key. */
     private static State signing() {
         return state(Sealing.FIRST, TreePMap.singleton(SigningKey.TOKEN, new SigningKeys(1, 2, 2, LATER)));
+    }
+
+    private static State withDevice() {
+        State plain = state();
+        List<Prefix> site = List.of(Prefix.parse("192.168.7.0/24"));
+        Node device = new Node(
+                NodeId.of(9),
+                new NodeName("shop-7"),
+                new TreeSet<>(),
+                new Node.Origin(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
+                new Node.Standing(Node.State.ACTIVE, TIME, "joined", null, null),
+                new Node.Keying(new NodeKeys(key(9), key(9)), null, null),
+                new Node.Reach(NodeEndpoints.NONE, null, new Routing(null, site, site, site, NODE)));
+        return with(
+                Objects.requireNonNull(plain.cluster()).withGateways(GoldenValues.GATEWAYS),
+                plain.keyring().secrets(),
+                plain.nodes().plus(device.id(), device));
     }
 
     private static State state(Sealing sealing, TreePMap<SigningKey, SigningKeys> signing) {

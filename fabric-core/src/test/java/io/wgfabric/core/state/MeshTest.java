@@ -143,7 +143,10 @@ class MeshTest {
         offer(2, OFFICE, LAB, Prefix.parse("192.168.7.128/25")).orThrow();
         approve(1, OFFICE).orThrow();
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(approve(2, OFFICE)));
-        approve(2, LAB, Prefix.parse("192.168.7.128/25")).orThrow();
+        commands.apply(
+                        SYSTEM,
+                        new Command.ApproveRoutes(NodeId.of(2), List.of(LAB, Prefix.parse("192.168.7.128/25")), true))
+                .orThrow();
         commands.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
         approve(2, OFFICE).orThrow();
     }

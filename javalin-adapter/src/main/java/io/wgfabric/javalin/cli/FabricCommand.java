@@ -4,6 +4,7 @@ import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.wire.Version;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.logging.Level;
@@ -40,6 +41,7 @@ public final class FabricCommand {
             "token",
             "node",
             "peer",
+            "device",
             "mesh",
             "policy",
             "dns",
@@ -117,6 +119,7 @@ public final class FabricCommand {
             case "peer" -> new PeerCommand();
             case "mesh" -> new MeshCommand();
             case "policy" -> new PolicyCommand();
+            case "device" -> new DeviceCommand();
             case "dns" -> new DnsCommand();
             case "status" -> new StatusCommand();
             case "operator" -> new OperatorCommand();
@@ -157,7 +160,10 @@ public final class FabricCommand {
     }
 
     public static void main(String[] arguments) {
-        int status = commandLine(arguments).execute(arguments);
+        // Without a locale Java would print question marks for the blocks of a QR code.
+        int status = commandLine(arguments)
+                .setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8))
+                .execute(arguments);
         // Before Java ends it waits 0.3 s for a thread in native code, and the HTTP client of Java 17 cannot be closed.
         // A node's own clients stay, since it may say good-bye on its way out.
         if (arguments.length < 2 || !List.of("init", "join", "run").contains(arguments[1])) {

@@ -352,6 +352,11 @@ final class NodeCommand {
                 description = "These, and no others, from now on; 'none' for none.")
         private @Nullable List<String> approved;
 
+        @Option(
+                names = "--same-site",
+                description = "Another node leads to the same machines; this one takes over when that fails.")
+        private boolean sameSite;
+
         @Override
         public Integer call() throws IOException {
             JsonNode row = approved == null
@@ -359,7 +364,7 @@ final class NodeCommand {
                     : call(
                             "PUT",
                             node,
-                            "/routes",
+                            "/routes?same-site=" + sameSite,
                             new Bodies.Networks(networks(approved).stream()
                                     .map(Prefix::parse)
                                     .toList()));
@@ -370,9 +375,17 @@ final class NodeCommand {
         private static String routes(JsonNode row) {
             Set<String> used = new HashSet<>();
             row.path("routes").valueStream().forEach(network -> used.add(network.asString()));
+            Set<String> standby = row.path("standbyRoutes")
+                    .valueStream()
+                    .map(JsonNode::asString)
+                    .collect(Collectors.toSet());
             TextTable table = new TextTable("NETWORK", "APPROVED");
             for (JsonNode network : row.path("offeredRoutes")) {
-                table.row(network.asString(), used.contains(network.asString()) ? "yes" : "no");
+                table.row(
+                        network.asString(),
+                        standby.contains(network.asString())
+                                ? "yes, stands by"
+                                : used.contains(network.asString()) ? "yes" : "no");
             }
             return table.toString();
         }
@@ -426,8 +439,8 @@ final class NodeCommand {
     }
 
     /** The additional columns of a wide table. */
-    private static final List<String> MORE =
-            List.of("SINCE", "CAUSE", "VERSION", "BACKEND", "PEERS", "FROM", "APPLIED", "TAGS", "JOINED");
+    private static final List<String> MORE = List.of(
+            "SINCE", "CAUSE", "VERSION", "BACKEND", "PEERS", "FROM", "APPLIED", "TAGS", "JOINED", "RECEIVED/SENT");
 
     static String table(JsonNode nodes, boolean wide) {
         Instant now = Instant.now();
@@ -456,7 +469,8 @@ final class NodeCommand {
                         Cells.text(node, "from"),
                         Cells.text(node, "applied"),
                         Cells.joined(node.path("tags")),
-                        HumanTime.relative(node.path("joined").asString(""), now)));
+                        HumanTime.relative(node.path("joined").asString(""), now),
+                        transfer(node)));
             }
             table.row(row);
         }
@@ -464,7 +478,15 @@ final class NodeCommand {
     }
 
     /** Colours a status that needs attention, or that shows that none is needed. */
-    private static Object status(String status) {
+    static String transfer(JsonNode node) {
+        JsonNode counts = node.path(node.has("device") ? "device" : "traffic");
+        return counts.isObject()
+                ? Cells.bytes(counts.path("receivedBytes").asLong()) + "/"
+                        + Cells.bytes(counts.path("sentBytes").asLong())
+                : "-";
+    }
+
+    static Object status(String status) {
         return switch (status) {
             case "online" -> Colour.GREEN.of(status);
             case "suspect", "pending" -> Colour.YELLOW.of(status);

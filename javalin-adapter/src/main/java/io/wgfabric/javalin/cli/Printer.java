@@ -60,6 +60,14 @@ final class Printer {
         return format == Format.TABLE || format == Format.WIDE;
     }
 
+    /** Says a line to people beside the output, which may go into a file. */
+    void note(String line) {
+        if (spec != null && isTable()) {
+            spec.commandLine().getErr().println(line);
+            spec.commandLine().getErr().flush();
+        }
+    }
+
     /** Returns whether the table has the additional columns. */
     boolean isWide() {
         return format == Format.WIDE;

@@ -5,6 +5,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.javalin.devices.Qr;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,7 +98,7 @@ final class TokenCommand {
                 required = true,
                 paramLabel = "ROLE",
                 converter = RoleParser.class,
-                description = "peer or mgmt.")
+                description = "peer, device or mgmt.")
         private Role role = Role.PEER;
 
         @Option(
@@ -168,7 +169,11 @@ final class TokenCommand {
         private static String text(JsonNode token) {
             int uses = token.path("uses").asInt();
             boolean early = Instant.parse(token.path("notBefore").asString()).isAfter(Instant.now());
-            String whom = token.path("role").asString().equals("mgmt") ? "manager" : "peer";
+            String whom = token.path("role").asString().equals("mgmt")
+                    ? "manager"
+                    : token.path("role").asString();
+            boolean device = whom.equals("device");
+            String join = token.path("joinCommand").asString();
             String number =
                     uses == 0 ? "any number of " + whom + "s" : uses == 1 ? "one " + whom : uses + " " + whom + "s";
             return "Token " + token.path("id").asString() + " admits " + number + " until "
@@ -178,8 +183,9 @@ final class TokenCommand {
                     + (token.path("needsApproval").asBoolean()
                             ? "Each node waits until an operator runs: fabric node approve NODE\n"
                             : "")
-                    + "Run on the machine that shall join:\n\n    "
-                    + token.path("joinCommand").asString() + "\n\n";
+                    + (device ? "Open on the device" : "Run on the machine") + " that shall join:\n\n    " + join
+                    + "\n\n"
+                    + (device && Terminal.out() ? Qr.of(join).map(Qr::text).orElse("") : "");
         }
     }
 

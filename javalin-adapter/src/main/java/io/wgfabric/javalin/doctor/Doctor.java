@@ -6,6 +6,7 @@ import io.wgfabric.agent.LocalStatus;
 import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.api.Gateways;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Renewal;
@@ -152,7 +153,7 @@ public final class Doctor {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
                 add(NodeChecks.wire(
                         new Wire(name, HostProbe.hasInterface(name), port, HostProbe.isUdpTaken(port)), place.start()));
-                way(node, identity);
+                way(node, identity, place.start());
             }
         } catch (IOException | RuntimeException e) {
             add(Finding.failed("node", "its files cannot be read", String.valueOf(e.getMessage())));
@@ -226,12 +227,23 @@ public final class Doctor {
         }
     }
 
-    private void way(NodeStore node, NodeStore.Identity identity) {
+    private void way(NodeStore node, NodeStore.Identity identity, String start) {
         try {
             Netmap netmap = LocalStatus.netmap(node, identity);
             add(NodeChecks.way(
                     String.valueOf(identity.interfaceName()),
                     LocalStatus.strays(netmap, identity.node()).orElse(null)));
+            Gateways shared = netmap.gateways();
+            if (shared != null
+                    && netmap.member(identity.node())
+                            .filter(Netmap.Member::isGateway)
+                            .isPresent()) {
+                String name = Tunnels.deviceInterface(String.valueOf(identity.interfaceName()));
+                add(NodeChecks.wire(
+                        new Wire(
+                                name, HostProbe.hasInterface(name), shared.port(), HostProbe.isUdpTaken(shared.port())),
+                        start));
+            }
             LocalStatus.obstacles(netmap, identity).forEach(obstacle -> add(NodeChecks.firewall(obstacle)));
         } catch (IOException e) {
             add(Finding.failed("way", "this node has no configuration", String.valueOf(e.getMessage())));

@@ -27,6 +27,10 @@ public final class PairChecks {
             return node.path("name").asString();
         }
 
+        private boolean isDevice() {
+            return node.has("device");
+        }
+
         private boolean isOnline() {
             return node.path("status").asString().equals("online");
         }
@@ -49,7 +53,7 @@ public final class PairChecks {
     /** Checks both nodes, and then the pair: while one of the nodes is away, nothing is known about the pair. */
     public static List<Finding> look(End one, End other) {
         List<Finding> found = new ArrayList<>(List.of(standing(one), standing(other)));
-        if (one.isOnline() && other.isOnline()) {
+        if (one.isOnline() && other.isOnline() && !one.isDevice() && !other.isDevice()) {
             found.add(pair(one, other));
             found.add(pair(other, one));
         }
@@ -67,7 +71,13 @@ public final class PairChecks {
                         : ok("node", end.name() + " is online");
             case "quarantined" -> failed("node", found, "fabric node release " + end.name());
             case "pending" -> failed("node", found, "fabric node approve " + end.name());
-            default -> failed("node", found, "start its agent, or look at what that logs");
+            default ->
+                failed(
+                        "node",
+                        found,
+                        end.isDevice()
+                                ? "switch its tunnel on, and let the UDP port of 'fabric device gateways' through firewalls"
+                                : "start its agent, or look at what that logs");
         };
     }
 

@@ -4,6 +4,7 @@ import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.Admission;
+import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -31,6 +32,7 @@ public record Core(
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
+        DeviceAdmission devices,
         NetmapPublisher netmaps,
         RefusalLedger refusals,
         Presence presence,

@@ -12,7 +12,6 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.Bodies.NewPolicy;
 import io.wgfabric.core.wire.Bodies.OnOrOff;
-import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.Replies.Mesh;
 import java.time.Duration;
 
@@ -80,14 +79,8 @@ final class MeshRoutes {
                         .toList(),
                 preshared.on(),
                 view.nodes().stream()
-                        .filter(node -> node.isActive() && hasTunnel(node, presence))
+                        .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().of(preshared.inForce())))
                         .count());
-    }
-
-    private static boolean hasTunnel(Node node, Presence presence) {
-        return presence.last(node.id())
-                .map(sighting -> !sighting.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
-                .orElse(true);
     }
 }

@@ -18,6 +18,7 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.manager.Failover;
 import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.wire.Bodies.HubOrNot;
 import io.wgfabric.core.wire.Bodies.Networks;
@@ -121,10 +122,16 @@ final class NodeRoutes {
 
     void heartbeat(Context ctx) {
         Endpoint seen = null;
+        HeartbeatAnswer.Duty duty = null;
         if (Answers.caller(ctx) instanceof Caller.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = Answers.body(ctx, Heartbeat.class);
-            core.presence().heard(node, member.actor().from(), heartbeat);
+            duty = new Failover(core.fabric().view(), core.presence()).dutyOf(member.node(), !answers.isLeaderless());
+            Heartbeat.Carrying carrying = heartbeat.carrying();
+            boolean believed = carrying == null
+                    || (duty != null
+                            && (member.node().isGateway() || carrying.devices().isEmpty()));
+            core.presence().heard(node, member.actor().from(), believed ? heartbeat : heartbeat.withoutCarrying());
             core.vantage()
                     .twins()
                     .heard(
@@ -136,7 +143,7 @@ final class NodeRoutes {
                 core.compare(node, heartbeat, true);
             }
         }
-        Answers.json(ctx, 200, new HeartbeatAnswer(seen));
+        Answers.json(ctx, 200, new HeartbeatAnswer(seen, duty));
     }
 
     void publishKey(Context ctx) {
@@ -153,11 +160,13 @@ final class NodeRoutes {
         try {
             Answers.json(ctx, 200, core.preshared().answer(member.node().id(), body));
         } catch (CryptoException e) {
-            throw new ProblemException(
-                    503,
-                    ProblemType.UNAVAILABLE,
-                    "this manager cannot open the cluster's secrets now; ask another one");
+            throw sealedAway();
         }
+    }
+
+    static ProblemException sealedAway() {
+        return new ProblemException(
+                503, ProblemType.UNAVAILABLE, "this manager cannot open the cluster's secrets now; ask another one");
     }
 
     void updateReach(Context ctx) {
@@ -225,7 +234,8 @@ final class NodeRoutes {
 
     void approveRoutes(Context ctx) {
         Networks body = Answers.body(ctx, Networks.class);
-        change(ctx, node -> new Command.ApproveRoutes(node, body.networks()));
+        boolean sameSite = Answers.flag(ctx, "same-site");
+        change(ctx, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
     }
 
     void release(Context ctx) {

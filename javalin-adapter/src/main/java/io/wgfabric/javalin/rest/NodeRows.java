@@ -2,6 +2,7 @@ package io.wgfabric.javalin.rest;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.NodeRow;
@@ -20,6 +21,9 @@ final class NodeRows {
     private NodeRows() {}
 
     static NodeRow of(Node node, Core core, @Nullable Boolean stale) {
+        if (node.isDevice()) {
+            return ofDevice(node, core, stale);
+        }
         Optional<Presence.Sighting> sighting = core.presence().last(node.id());
         String drift = core.drift().of(node.id());
         return NodeRow.of(
@@ -28,6 +32,7 @@ final class NodeRows {
                 sighting.map(seen -> seen.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
                 sighting.map(seen -> NodeRow.Heard.of(seen.heartbeat(), drift, seen.from()))
                         .orElse(null),
+                null,
                 stale);
     }
 
@@ -37,7 +42,34 @@ final class NodeRows {
                 new Status("removed", removed.removed(), removed.cause(), name(removed.by())),
                 null,
                 null,
+                null,
                 null);
+    }
+
+    private static NodeRow ofDevice(Node node, Core core, @Nullable Boolean stale) {
+        Optional<Presence.Visit> visit = core.presence().visit(node.id());
+        Instant handshake = visit.map(seen -> seen.handshake().truncatedTo(ChronoUnit.SECONDS))
+                .orElse(null);
+        NodeName gateway = Optional.ofNullable(node.routes().gateway())
+                .flatMap(core.fabric().view()::node)
+                .map(Node::name)
+                .orElse(null);
+        boolean live = visit.filter(seen -> seen.isLive(core.presence().now())).isPresent();
+        Status status = new Status(
+                live ? "online" : "offline",
+                handshake == null ? node.standing().since() : handshake,
+                live ? "it has a session with a gateway" : "it has no session with a gateway",
+                null);
+        NodeRow.DeviceState state = visit.map(Presence.Visit::report)
+                .map(report -> new NodeRow.DeviceState(
+                        gateway,
+                        node.expires(),
+                        report.endpoint(),
+                        /* receivedBytes= */ report.sentBytes(),
+                        /* sentBytes= */ report.receivedBytes()))
+                .orElse(new NodeRow.DeviceState(gateway, node.expires(), null, 0, 0));
+        return NodeRow.of(
+                node, node.isActive() ? status : standing(node, core, Optional.empty()), handshake, null, state, stale);
     }
 
     private static Status standing(Node node, Core core, Optional<Presence.Sighting> sighting) {

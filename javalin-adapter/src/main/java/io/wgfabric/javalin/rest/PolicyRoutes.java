@@ -23,6 +23,7 @@ import io.wgfabric.core.wire.Replies.Unfiltered;
 import io.wgfabric.core.wire.Replies.VersionRow;
 import io.wgfabric.core.wire.Replies.Versions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -57,7 +58,7 @@ final class PolicyRoutes {
 
     private Optional<String> unfiltered(Node node) {
         return core.presence()
-                .last(node.id())
+                .last(Objects.requireNonNullElse(node.routes().gateway(), node.id()))
                 .flatMap(sighting -> Optional.ofNullable(sighting.heartbeat().open()));
     }
 

@@ -29,6 +29,7 @@ import io.wgfabric.core.wire.AddressRow;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.Devices;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import io.wgfabric.core.wire.JoinAnswer;
@@ -89,6 +90,7 @@ final class Routes {
     private final PairRoutes pairs;
     private final PolicyRoutes policies;
     private final DnsRoutes dns;
+    private final DeviceRoutes devices;
     private final CertificateRoute certificates;
     private final SessionRoutes sessions;
     private final FabricMetrics metrics;
@@ -111,6 +113,7 @@ final class Routes {
         pairs = new PairRoutes(core, answers);
         policies = new PolicyRoutes(core, answers);
         dns = new DnsRoutes(core, answers);
+        devices = new DeviceRoutes(core, answers);
         certificates = new CertificateRoute(core);
         sessions = new SessionRoutes(core, open);
         table = Stream.concat(table().stream(), UiFiles.routes().stream()).toList();
@@ -211,8 +214,35 @@ final class Routes {
                         .gives(NodeRow.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
                         .does("Those of the offered networks that the others send to the node; all of them, each time.")
+                        .query("same-site", boolean.class, "Other nodes lead to the same machines; this one stands by.")
                         .takes(Bodies.Networks.class)
                         .gives(NodeRow.class),
+                route(GET, "/v1/nodes/{id}/gateway-keys", devices::keys, ITSELF)
+                        .does("The keys of the interface for devices, for a gateway.")
+                        .gives(Devices.GatewayKeys.class),
+                route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
+                        .does("Adds a node without an agent. Its file stands in this answer alone.")
+                        .takes(Devices.NewDevice.class)
+                        .gives(201, Devices.DeviceAdded.class),
+                route(POST, "/v1/devices/join", devices::join, ANYONE)
+                        .does("Adds a device with a join token.")
+                        .takes(Devices.DeviceJoin.class)
+                        .gives(201, Devices.DeviceAdded.class)
+                        .unkeyed()
+                        .refuses(403, 409),
+                route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
+                        .does("Lets the gateways take the place of a WireGuard server; its peers become devices.")
+                        .takes(Devices.DeviceImport.class)
+                        .unkeyed()
+                        .gives(Devices.GatewayList.class),
+                route(GET, "/v1/gateways", devices::gateways, VIEWER, MANAGER)
+                        .does("The nodes that devices connect to, and their endpoint.")
+                        .gives(Devices.GatewayList.class),
+                route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
+                        .does("Changes the gateways, their endpoint or their key.")
+                        .takes(Devices.NewGateways.class)
+                        .unkeyed()
+                        .gives(Devices.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .does("The topology, its hubs, how often keys are rotated unasked, and pre-shared keys.")
                         .gives(Replies.Mesh.class),

@@ -82,10 +82,11 @@ final class SigningKeyRoutes {
      */
     private static int behind(int used, FabricView view, Presence presence) {
         return (int) view.nodes().stream()
-                .filter(node -> !presence.last(node.id())
-                        .map(sighting -> Integer.valueOf(used)
-                                .equals(sighting.heartbeat().authority()))
-                        .orElse(false))
+                .filter(node -> !node.isDevice()
+                        && !presence.last(node.id())
+                                .map(sighting -> Integer.valueOf(used)
+                                        .equals(sighting.heartbeat().authority()))
+                                .orElse(false))
                 .count();
     }
 }

@@ -160,9 +160,12 @@ final class StatusRoutes {
         TreeMap<String, Integer> counts = new TreeMap<>(
                 Map.of("online", 0, "suspect", 0, "offline", 0, NodeRows.PENDING, 0, NodeRows.QUARANTINED, 0));
         for (Node node : view.nodes()) {
-            counts.merge(NodeRows.status(node, core.presence()), 1, Integer::sum);
+            // A phone that is switched off is no fault, and shall raise no alert.
+            if (!node.isDevice() || !node.isActive()) {
+                counts.merge(NodeRows.status(node, core.presence()), 1, Integer::sum);
+            }
         }
-        counts.put("total", view.nodes().size());
+        counts.put("total", counts.values().stream().mapToInt(count -> count).sum());
         return counts;
     }
 

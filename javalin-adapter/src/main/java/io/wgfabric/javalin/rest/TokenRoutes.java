@@ -4,14 +4,19 @@ import io.javalin.http.Context;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.core.wire.TokenRow;
+import io.wgfabric.javalin.devices.Qr;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** The routes for join tokens. */
 final class TokenRoutes {
@@ -30,11 +35,29 @@ final class TokenRoutes {
         NewToken wish = Answers.body(ctx, NewToken.class);
         TokenIssuer issuer = core.tokens();
         ctx.header("Cache-Control", "no-store");
-        answers.later(
-                ctx,
-                issuer.issue(actor, request, wish),
-                201,
-                issued -> TokenRow.TokenCreated.of(row(issued.token()), issued.text()));
+        CompletionStage<?> ready = Role.DEVICE.text().equals(wish.role())
+                ? core.devices().provideGateways(false)
+                : CompletableFuture.completedStage(null);
+        answers.later(ctx, ready.thenCompose(done -> issuer.issue(actor, request, wish)), 201, this::created);
+    }
+
+    /** Returns the answer for a new token. A device runs no command, so its user gets a link to this manager's page. */
+    private TokenRow.TokenCreated created(TokenIssuer.Issued issued) {
+        if (issued.token().role() != Role.DEVICE) {
+            return TokenRow.TokenCreated.of(row(issued.token()), issued.text());
+        }
+        String api = core.fabric()
+                .view()
+                .node(core.self())
+                .map(Node::services)
+                .orElseThrow()
+                .api();
+        String link = "https://" + api + UiFiles.PATH + "#join=" + issued.text();
+        return new TokenRow.TokenCreated(
+                row(issued.token()),
+                issued.text(),
+                link,
+                Qr.of(link).map(Qr::svg).orElse(null));
     }
 
     void list(Context ctx) {

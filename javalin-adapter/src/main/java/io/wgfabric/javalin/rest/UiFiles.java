@@ -37,6 +37,7 @@ final class UiFiles {
             "signin.js",
             "overview.js",
             "nodes.js",
+            "devices.js",
             "mesh.js",
             "pairs.js",
             "ring.js",

@@ -7,6 +7,7 @@ import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.Admission;
+import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -146,6 +147,7 @@ public final class FabricServer implements AutoCloseable {
                 new SealingKeyRotation(fabric, sealing::keyOf),
                 new SigningKeyRotation(fabric, keyring, sealing::keyOf, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealing::keyOf),
+                new DeviceAdmission(fabric, keyring, refusals, presence, sealing::keyOf),
                 netmaps,
                 refusals,
                 presence,

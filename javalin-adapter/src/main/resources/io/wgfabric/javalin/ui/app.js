@@ -5,6 +5,7 @@ import { tell } from "./dialog.js";
 import { signin } from "./signin.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
+import * as devices from "./devices.js";
 import * as mesh from "./mesh.js";
 import * as tokens from "./tokens.js";
 import * as addresses from "./addresses.js";
@@ -12,7 +13,7 @@ import * as access from "./access.js";
 import * as audit from "./audit.js";
 import * as metrics from "./metrics.js";
 
-const VIEWS = { overview, nodes, mesh, tokens, addresses, access, audit, metrics };
+const VIEWS = { overview, nodes, devices, mesh, tokens, addresses, access, audit, metrics };
 
 /** The pause between two questions whether anything has changed. */
 const ASK_MILLIS = 3_000;
@@ -123,8 +124,11 @@ addEventListener("hashchange", () => {
 document.addEventListener("visibilitychange", () => document.hidden || refresh(true));
 setInterval(tick, 1_000);
 
-try {
-  signedIn(await get("/v1/session"));
-} catch {
-  signedOut("");
+const token = new URLSearchParams(location.hash.slice(1)).get("join");
+if (token === null) {
+  await get("/v1/session").then(signedIn, () => signedOut(""));
+} else {
+  // The token shall not stay in the address bar.
+  history.replaceState(null, "", location.pathname);
+  devices.join(main, token);
 }

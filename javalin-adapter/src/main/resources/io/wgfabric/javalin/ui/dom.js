@@ -68,6 +68,14 @@ export function field(label, input) {
   return el("div", { class: "field" }, el("label", { for: input.id }, label), input);
 }
 
+export function checkbox(name, label) {
+  return el("div", { class: "check" }, el("input", { type: "checkbox", id: name, name }), el("label", { for: name }, label));
+}
+
+/** Shows a QR code that a manager has drawn; null if there is none. As a picture it can run no script. */
+export const qr = (drawing, what) =>
+  drawing ? el("p", {}, el("img", { class: "qr", alt: `${what} as a QR code`, src: `data:image/svg+xml,${encodeURIComponent(drawing)}` })) : null;
+
 function span(seconds) {
   const size = Math.abs(seconds);
   if (size < 90) return `${Math.round(size)} s`;

@@ -73,7 +73,8 @@ export function open(place) {
   }
 
   async function ask() {
-    const [policy, nodes] = await Promise.all([get("/v1/mesh"), list("/v1/nodes")]);
+    const [policy, members] = await Promise.all([get("/v1/mesh"), list("/v1/nodes")]);
+    const nodes = members.filter((member) => !member.device);
     nodes.sort((a, b) => isCentre(b) - isCentre(a) || byName(a, b));
     const node = nodes.find((each) => each.id === chosenId);
     const told = nodes.length <= MATRIX_FOR ? await toldOf(nodes) : node === undefined ? new Map() : await toldBy(node);

@@ -21,7 +21,7 @@ async function act(node, word, text, done, danger, method, rest) {
   return answer && attempt(() => change(method, path(node, rest)), `${node.name} ${done}`);
 }
 
-function actions(node, context) {
+export function actions(node, context) {
   if (!context.mayAct || node.status === "removed") {
     return "";
   }
@@ -37,7 +37,7 @@ function actions(node, context) {
   if (node.status === "quarantined") {
     buttons.push(own("Release", () => act(node, "Release", "It comes back into the mesh.", "is released", false, "POST", "/release")));
   } else {
-    if (node.status !== "pending") {
+    if (node.status !== "pending" && !node.device) {
       buttons.push(own("Rotate", () => act(node, "Rotate the keys of", "It makes new keys; no packet is lost.",
         "rotates its keys", false, "POST", "/rotate")));
     }
@@ -62,7 +62,8 @@ function row(node, context) {
     el("span", {}, node.name, el("br"), el("span", { class: "soft mono" }, node.id)),
     standing,
     (node.role === "mgmt" ? "manager" : node.role) + (node.hub ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""),
-    el("span", { class: "mono lines" }, node.addresses.join("\n")),
+    el("span", { class: "mono lines" }, [...node.addresses,
+      ...(node.routes ?? []).map((route) => `${node.standbyRoutes?.includes(route) ? "standby" : "routes"} ${route}`)].join("\n")),
     moment(node.lastSeen),
     tunnel,
     node.version ?? "–",

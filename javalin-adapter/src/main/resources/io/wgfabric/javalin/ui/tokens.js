@@ -1,15 +1,11 @@
 import { change, list } from "./api.js";
 import { ask, attempt, tell } from "./dialog.js";
-import { button, el, field, moment, mono, show, status, table } from "./dom.js";
+import { button, checkbox, el, field, moment, mono, qr, show, status, table } from "./dom.js";
 
 export const title = "Tokens";
 
 const LIVES = [["3600", "1 hour"], ["86400", "1 day"], ["604800", "7 days"], ["2592000", "30 days"]];
 const option = ([value, label]) => el("option", { value }, label);
-
-function checkbox(name, label) {
-  return el("div", { class: "check" }, el("input", { type: "checkbox", id: name, name }), el("label", { for: name }, label));
-}
 
 async function copy(text) {
   try {
@@ -22,11 +18,12 @@ async function copy(text) {
 
 /** Shows the token, which can be read this one time only. */
 function reveal(place, created) {
-  place.replaceChildren(
-    el("p", {}, "Run this on the machine that shall join. It is shown here once, and admits ",
+  show(place,
+    el("p", {}, created.role === "device" ? "Open this on the device" : "Run this on the machine", " that shall join. It is shown here once, and admits ",
       created.uses === 0 ? "any number of nodes" : created.uses === 1 ? "one node" : `${created.uses} nodes`,
       "; it expires ", moment(created.expires), "."),
     el("code", { class: "joinline mono" }, created.joinCommand),
+    qr(created.qr, "The link"),
     button("Copy", "copy", () => copy(created.joinCommand), "main"), " ",
     button("Done", "done", () => place.replaceChildren()));
   place.querySelector("button").focus();
@@ -35,7 +32,7 @@ function reveal(place, created) {
 function creation(context) {
   const result = el("div", { "aria-live": "polite" });
   const form = el("form", {},
-    field("Role", el("select", { id: "role", name: "role" }, option(["peer", "peer"]), option(["mgmt", "manager"]))),
+    field("Role", el("select", { id: "role", name: "role" }, option(["peer", "peer"]), option(["device", "device"]), option(["mgmt", "manager"]))),
     field("Valid for", el("select", { id: "ttl", name: "ttl" }, ...LIVES.map(option))),
     field("Uses (0: any number)", el("input", { id: "uses", name: "uses", type: "number", min: "0", max: "1000000", value: "1", required: true })),
     field("Tags, by commas", el("input", { id: "tags", name: "tags" })),

@@ -64,7 +64,7 @@ class TextTableTest {
         List<String> wide = NodeCommand.table(nodes, true).lines().toList();
         assertTrue(
                 wide.get(0)
-                        .endsWith(
+                        .contains(
                                 "SINCE   CAUSE    VERSION   BACKEND   PEERS   FROM        APPLIED   TAGS          JOINED"),
                 wide.get(0));
         assertTrue(

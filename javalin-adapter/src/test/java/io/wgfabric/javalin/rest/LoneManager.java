@@ -18,6 +18,7 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.Admission;
+import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -124,6 +125,7 @@ final class LoneManager implements AutoCloseable {
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
+                new DeviceAdmission(fabric, keyring, refusals, presence, view -> Bytes.of(sealingKey)),
                 netmaps,
                 refusals,
                 presence,

@@ -36,7 +36,8 @@ class PolicyRoutesTest {
                                     null,
                                     null,
                                     null,
-                                    "nft is missing"));
+                                    "nft is missing",
+                                    null));
             Client admin = manager.operator();
             assertEquals("[]", unfiltered(admin), "there is no policy");
             manager.submit(new Command.SetPolicy(new AccessPolicy(

@@ -18,6 +18,7 @@ import io.wgfabric.api.SigningKey;
 import io.wgfabric.api.SigningKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.wire.Devices.NewGateways;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class Requests {
     private static final Map<String, String> BODIES = read();
     private static final Random RANDOM = new Random();
+    private static final AtomicInteger NETWORKS = new AtomicInteger();
     private static final AtomicInteger FLAGS = new AtomicInteger();
     private static volatile List<Prefix> offered = List.of(network(), network());
     private static final AtomicInteger ADDRESSES = new AtomicInteger();
@@ -82,6 +84,12 @@ final class Requests {
         boolean flag = FLAGS.getAndIncrement() % 2 == 0;
         return template.replace("{request}", UUID.randomUUID().toString())
                 .replace("{key}", LoneManager.newKey().toString())
+                .replace(
+                        "{device-token}",
+                        template.contains("{device-token}")
+                                ? manager.token(Role.DEVICE, 1).text()
+                                : "")
+                .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
                 .replace("{key2}", LoneManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
                 .replace("{csr}", template.contains("{csr}") ? certificateRequest(identity) : "")
@@ -98,12 +106,35 @@ final class Requests {
                                 : "");
     }
 
+    /** Makes a node a gateway, beside the manager. */
+    private static void makeGateway(NodeId node, LoneManager manager) {
+        manager.core
+                .devices()
+                .setGateways(
+                        Actor.system("test"),
+                        new RequestId(UUID.randomUUID().toString()),
+                        new NewGateways(List.of(node.text(), manager.core.self().text()), null, null, null))
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static String gatewayKey(LoneManager manager) {
+        manager.core.devices().provideGateways(false).toCompletableFuture().join();
+        return Base64.getEncoder()
+                .encodeToString(manager.core
+                        .devices()
+                        .keysFor(manager.core.self())
+                        .orElseThrow()
+                        .privateKey()
+                        .toArray());
+    }
+
     private static String certificateRequest(KeyPair identity) {
         return Base64.getEncoder().encodeToString(Certificates.request(identity).toArray());
     }
 
     private static Prefix network() {
-        return Prefix.parse("172." + (16 + RANDOM.nextInt(16)) + "." + RANDOM.nextInt(256) + ".0/24");
+        return Prefix.of(Prefix.parse("172.16.0.0/12").at(4L * (NETWORKS.getAndIncrement() % 200_000)), 30);
     }
 
     /** Returns another address each time, as long as there are any. */
@@ -126,6 +157,11 @@ final class Requests {
                 manager.submit(new Command.OfferRoutes(
                         node,
                         manager.core.fabric().view().cluster().orElseThrow().pools()));
+            case "GET /v1/nodes/{id}/gateway-keys" -> {
+                prepare("PUT /v1/nodes/{id}/hub", node, manager);
+                manager.submit(new Command.SetHub(node, true));
+                makeGateway(node, manager);
+            }
             case "POST /v1/nodes/{id}/keys" -> manager.submit(new Command.RotateNodeKey(node));
             default -> {
                 // Other routes need no preparation.

@@ -5,15 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.LoadState;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator.Access;
+import io.wgfabric.javalin.devices.Camera;
+import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +27,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -315,5 +320,51 @@ class WebPageCheck {
         return new Route.FulfillOptions()
                 .setContentType("application/json")
                 .setBody("{\"items\":[" + items.collect(Collectors.joining(",")) + "],\"revision\":1}");
+    }
+
+    @Test
+    void theLinkOfATokenLetsOnePhoneAddItself() throws Exception {
+        Page page = admin();
+        Pages.go(page, "Tokens");
+        page.getByLabel("Role").selectOption("device");
+        Pages.button(page, "Create token").click();
+        String link = scan(page);
+        assertEquals(page.locator(".joinline").innerText(), link);
+
+        Page phone = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
+        phone.navigate("about:blank");
+        phone.navigate(link);
+        phone.getByLabel("Name").fill("phone-1");
+        Pages.button(phone, "Add device").click();
+        String file = scan(phone);
+        Download download = phone.waitForDownload(Pages.button(phone, "Download")::click);
+        assertTrue(file.startsWith("[Interface]\nPrivateKey = "));
+        assertEquals(file, Files.readString(download.path()));
+        assertTrue(download.suggestedFilename().matches("phone-1-[0-9a-f]{3}\\.conf"));
+
+        Pages.go(page, "Devices");
+        page.getByLabel("Name").fill("laptop-1");
+        Pages.button(page, "Add device").click();
+        assertThat(Pages.row(page, "laptop-1")).containsText("m1");
+        assertThat(Pages.row(page, "phone-1")).containsText("offline");
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(Path.of("target", "devices.png"))
+                .setFullPage(true));
+        for (String device : List.of("phone-1", "laptop-1")) {
+            fabric.submit(new Command.RemoveNode(
+                    fabric.managers
+                            .get(0)
+                            .fabric()
+                            .view()
+                            .node(new NodeName(device))
+                            .orElseThrow()
+                            .id(),
+                    "done"));
+        }
+    }
+
+    private static String scan(Page page) throws Exception {
+        return Camera.read(
+                ImageIO.read(new ByteArrayInputStream(page.locator("img.qr").screenshot())));
     }
 }

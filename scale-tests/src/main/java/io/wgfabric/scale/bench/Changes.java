@@ -179,6 +179,7 @@ public final class Changes {
                 null,
                 null,
                 rules,
+                null,
                 null);
     }
 

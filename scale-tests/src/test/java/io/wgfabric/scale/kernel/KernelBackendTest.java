@@ -95,6 +95,7 @@ final class KernelBackendTest {
         assertNothingLost(results.getOrDefault("restart", List.of()), 2);
         assertEquals(List.of("p1"), results.get("same-interface"), words);
         assertNothingLost(results.getOrDefault("underlay", List.of()), 2);
+        assertEquals(List.of("nd-false", "nd-true", "nm"), results.get("device"), words);
         assertEquals(1, results.getOrDefault("roaming", List.of()).size(), words);
         assertNull(results.get("failed"), words);
         assertEquals(10, results.getOrDefault("neighbour", List.of()).size(), words);

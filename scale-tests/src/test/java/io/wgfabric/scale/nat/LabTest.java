@@ -11,6 +11,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Trees;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -104,6 +105,27 @@ abstract class LabTest {
 
     static Duration await(String what, BooleanSupplier condition) {
         return Await.until(what, LIMIT, condition);
+    }
+
+    /** Adds a device named like a host, and returns its file there. */
+    final Path deviceFile(LabHost host, String file, String... options) {
+        Path path = host.disk().resolve(file);
+        fabric.manager().fabric("device", "add", host.name(), "--out", path, List.of(options));
+        return path;
+    }
+
+    /** Brings a file up with wg-quick. Where the host has no resolvconf, a script takes the name server. */
+    static void wgQuick(LabHost host, Path file) {
+        host.sh("""
+                mkdir -p /run/bin; echo '#!/bin/sh
+                [ $1 != -a ] || cat >/run/resolv.conf' >/run/bin/resolvconf; chmod +x /run/bin/resolvconf
+                PATH=$PATH:/run/bin wg-quick up $1 >/run/up.log 2>&1 || { cat /run/up.log >&2; exit 1; }
+                """, file);
+    }
+
+    final Address addressOf(LabHost device) {
+        return Address.parse(
+                fabric.ask("node", "show", device.name()).at("/addresses/0").asString());
     }
 
     static void assertAtMost(int seconds, Duration time) {

@@ -1,0 +1,365 @@
+package io.wgfabric.javalin.cli;
+
+import io.wgfabric.agent.AtomicFiles;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Gateways;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.wire.Devices.DeviceAdded;
+import io.wgfabric.core.wire.Devices.DeviceConfig;
+import io.wgfabric.core.wire.Devices.DeviceImport;
+import io.wgfabric.core.wire.Devices.GatewayList;
+import io.wgfabric.core.wire.Devices.NewDevice;
+import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.javalin.devices.DeviceFiles;
+import io.wgfabric.javalin.devices.DeviceFiles.Platform;
+import io.wgfabric.javalin.devices.Qr;
+import io.wgfabric.javalin.devices.ServerFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code fabric device}: nodes that have WireGuard and no agent. */
+@Command(
+        name = "device",
+        description = "Add phones, laptops and routers, which have WireGuard and no agent.",
+        subcommands = {
+            DeviceCommand.Add.class,
+            DeviceCommand.ListDevices.class,
+            DeviceCommand.Remove.class,
+            DeviceCommand.SetGateways.class,
+            DeviceCommand.Import.class
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric device add phone-1", "  fabric device list"})
+final class DeviceCommand {
+    @Command(
+            name = "add",
+            description = "Add a device, and give out its file. The private key is in that file and nowhere else.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric device add phone-1 --qr",
+                "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
+                "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
+            })
+    static final class Add extends Inquiry {
+        @Parameters(paramLabel = "NAME", description = "Its name in the fabric.")
+        private String name = "";
+
+        @Option(names = "--out", paramLabel = "FILE", description = "Write this new file, and do not print it.")
+        private @Nullable Path out;
+
+        @Option(names = "--qr", description = "Print a QR code; on a terminal that is done unless --out is given.")
+        private boolean qr;
+
+        @Option(
+                names = "--public-key",
+                paramLabel = "KEY",
+                description = "The device has made its own key; the file has none.")
+        private @Nullable String publicKey;
+
+        @Option(
+                names = "--exit",
+                description = "All its traffic goes through the gateways, which have to be exit nodes.")
+        private boolean exit;
+
+        @Option(
+                names = "--platform",
+                paramLabel = "NAME",
+                description =
+                        "networkd or openwrt; any, if left out, is for the official apps, wg-quick and NetworkManager.")
+        private Platform platform = Platform.ANY;
+
+        @Option(names = "--tag", paramLabel = "TAG", description = "A tag for access policies; repeatable.")
+        private List<String> tags = List.of();
+
+        @Option(names = "--route", paramLabel = "NETWORK", split = ",", description = "A network behind it.")
+        private List<String> routes = List.of();
+
+        @Option(names = "--same-site", description = "Another node leads to the same networks; this one stands by.")
+        private boolean sameSite;
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "TIME",
+                converter = HumanTime.Parser.class,
+                description = "It is removed after 12h, 90d; never if left out.")
+        private @Nullable Duration ttl;
+
+        @Override
+        public Integer call() throws IOException {
+            boolean scannable = publicKey == null && platform == Platform.ANY;
+            if (qr && !scannable) {
+                throw new IllegalArgumentException(
+                        "a QR code is a whole file for the official apps; leave out --public-key and --platform");
+            }
+            List<Path> paths = paths();
+            PrivateKey made = PrivateKey.generate(new SecureRandom());
+            NewDevice wish = new NewDevice(
+                    new NodeName(name),
+                    publicKey == null ? made.publicKey() : PublicKey.parse(publicKey),
+                    tags,
+                    routes.stream().map(Prefix::parse).toList(),
+                    sameSite,
+                    ttl == null ? null : ttl.toSeconds(),
+                    exit);
+            DeviceConfig config = read(managers.call("POST", "/v1/devices", wish), DeviceAdded.class)
+                    .config();
+            List<String> texts = new DeviceFiles(config, publicKey == null ? made : null).texts(platform);
+            for (int i = 0; i < paths.size(); i++) {
+                AtomicFiles.write(paths.get(i), texts.get(i).getBytes(StandardCharsets.UTF_8));
+            }
+            String file = out == null ? texts.get(0) : null;
+            boolean code = qr || (scannable && out == null && Terminal.out());
+            printer.printValue(
+                    new Added(config.id(), config.name(), config.addresses(), file),
+                    () -> Objects.toString(file, "")
+                            + (code
+                                    ? Qr.of(texts.get(0))
+                                            .map(Qr::text)
+                                            .orElse("# This file is too long for a QR code.\n")
+                                    : ""));
+            printer.note("Device " + name + " has " + config.addresses().get(0) + " and connects to "
+                    + config.gateways().endpoint() + " by UDP. "
+                    + (out == null
+                            ? "This is the only copy of its file."
+                            : "It needs " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
+                                    + "."));
+            if (out != null && platform == Platform.ANY && !DeviceFiles.isUsable(String.valueOf(out.getFileName()))) {
+                printer.note("Some WireGuard programs refuse a file of that name; call it "
+                        + DeviceFiles.tunnelName(config.name()) + ".conf.");
+            }
+            return 0;
+        }
+
+        /** @param file absent if it was written */
+        record Added(
+                NodeId id,
+                NodeName name,
+                List<Address> addresses,
+                @Nullable String file) {}
+
+        /** Returns the files to write. They are checked first: a key that cannot be written is lost. */
+        private List<Path> paths() throws IOException {
+            List<String> endings = DeviceFiles.endings(platform);
+            if (out == null) {
+                if (endings.size() > 1) {
+                    throw new IllegalArgumentException(
+                            "this platform needs two files; name the first one: --out fabric" + endings.get(0));
+                }
+                return List.of();
+            }
+            String stem = out.toString().replaceFirst("\\.[a-z]+$", "");
+            List<Path> paths = endings.size() == 1
+                    ? List.of(out)
+                    : endings.stream().map(ending -> Path.of(stem + ending)).toList();
+            for (Path path : paths) {
+                if (Files.exists(path)
+                        || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
+                    throw new IOException(path + " exists or cannot be written; choose another --out");
+                }
+            }
+            return paths;
+        }
+    }
+
+    private static <T> T read(JsonNode answer, Class<T> type) {
+        return Records.readAnswer(answer.toString().getBytes(StandardCharsets.UTF_8), type);
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List the devices. 'fabric node' tags, renames and quarantines them.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device list")
+    static final class ListDevices extends Inquiry {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode devices = managers.list("/v1/nodes").removeIf(node -> !node.has("device"));
+            Instant now = Instant.now();
+            TextTable table = new TextTable(
+                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "FROM", "EXPIRES");
+            for (JsonNode node : Cells.byName(devices)) {
+                JsonNode state = node.path("device");
+                table.row(
+                        Cells.text(node, "name"),
+                        NodeCommand.status(Cells.text(node, "status")),
+                        node.at("/addresses/0").asString(),
+                        Cells.text(state, "gateway"),
+                        HumanTime.relative(node.path("lastSeen").asString(""), now),
+                        NodeCommand.transfer(node),
+                        Cells.text(state, "endpoint"),
+                        HumanTime.relative(state.path("expires").asString(""), now));
+            }
+            printer.print(devices, table::toString);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Remove a device for good, and revoke the join token that it came with.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device remove phone-1")
+    static final class Remove extends NodeCommand.About {
+        @Parameters(paramLabel = "DEVICE", description = "Its id or name.")
+        private String device = "";
+
+        @Mixin
+        private Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Integer call() throws IOException {
+            if (!call("GET", device, "", null).has("device")) {
+                throw new IllegalArgumentException(device + " is no device; use 'fabric node remove'");
+            }
+            confirmation.require("Remove device " + device + " for good?");
+            printer.print(
+                    call("DELETE", device, "", null),
+                    () -> "Device " + device + " is removed; its file admits nobody any more.\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "gateways",
+            description = "Show the hubs that devices connect to, or name them. At first they are the managers.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
+    static final class SetGateways extends Inquiry {
+        @Parameters(
+                paramLabel = "NODE",
+                arity = "0..*",
+                description = "These, and no others, from now on; 'none' for none.")
+        private @Nullable List<String> nodes;
+
+        @Option(names = "--host", paramLabel = "HOST", description = "The name or address in new files.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--port",
+                paramLabel = "PORT",
+                description = "Their UDP port, 51822 at first. Files with another one work no more.")
+        private @Nullable Integer port;
+
+        @Option(
+                names = "--new-key",
+                description = "Replace a key that was stolen. Every device needs the new public key.")
+        private boolean newKey;
+
+        @Mixin
+        private Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Integer call() throws IOException {
+            if (newKey) {
+                confirmation.require("Cut off every device until its file has the new key?");
+            }
+            JsonNode now = nodes == null && host == null && port == null && !newKey
+                    ? managers.call("GET", "/v1/gateways", null)
+                    : managers.call(
+                            "PUT",
+                            "/v1/gateways",
+                            new NewGateways(nodes == null ? null : NodeCommand.networks(nodes), host, port, newKey));
+            printer.print(now, () -> text(now));
+            return 0;
+        }
+    }
+
+    private static String text(JsonNode gateways) {
+        Gateways shared = read(gateways, GatewayList.class).shared();
+        return shared == null
+                ? "There is no gateway yet; the first device makes the managers gateways.\n"
+                : "Gateways     " + Cells.joined(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
+                        + "\nPublic key   " + shared.key() + "\nName server  "
+                        + shared.addresses().get(0) + "\n";
+    }
+
+    @Command(
+            name = "import",
+            description = "Let the gateways take the place of a WireGuard server. Its peers keep their files.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
+    static final class Import extends Inquiry {
+        private static final int MAX_BYTES = 4 << 20;
+
+        /** The number of peers that fit into one request. */
+        private static final int BATCH = 150;
+
+        @Parameters(paramLabel = "FILE", description = "The server's file, of wg-quick or wg-easy.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--gateway",
+                paramLabel = "NODE",
+                description = "A hub that gets the server's traffic; repeatable. The present gateways if left out.")
+        private @Nullable List<String> nodes;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "The name or address in the files of later devices.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--no-exit",
+                description = "Go on though the server led to the internet and the gateways do not.")
+        private boolean noExit;
+
+        @Override
+        public Integer call() throws IOException {
+            if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
+                throw new IOException(file + " is no file of at most 4 MiB");
+            }
+            ServerFile server = ServerFile.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            int count = server.peers().size();
+            JsonNode now = send(server, 0);
+            for (int done = BATCH; done < count; done += BATCH) {
+                printer.note(done + " of " + count
+                        + " peers are imported; if the rest fails, the same command goes on from here.");
+                send(server, done);
+            }
+            printer.print(
+                    now,
+                    () -> text(now) + count + " peers are devices now. Stop the old server, and let its UDP port "
+                            + server.port() + " reach a gateway.\n");
+            return 0;
+        }
+
+        private JsonNode send(ServerFile server, int from) throws IOException {
+            return managers.call(
+                    "POST",
+                    "/v1/devices/import",
+                    new DeviceImport(
+                            new NewGateways(nodes, host, server.port(), null),
+                            server.privateKey(),
+                            server.pools(),
+                            server.addresses(),
+                            server.masquerades() && !noExit,
+                            server.peers()
+                                    .subList(
+                                            from,
+                                            Math.min(
+                                                    from + BATCH, server.peers().size()))));
+        }
+    }
+}

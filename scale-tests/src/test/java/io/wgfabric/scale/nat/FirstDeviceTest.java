@@ -1,0 +1,24 @@
+package io.wgfabric.scale.nat;
+
+import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.netns.LabHost;
+import org.junit.jupiter.api.Test;
+
+/** A new user has one manager and adds a phone, with no other setting. */
+final class FirstDeviceTest extends LabTest {
+    FirstDeviceTest() {
+        super(1, "step", "takes");
+    }
+
+    @Test
+    void aPhoneFindsTheServerByName() {
+        LabHost phone = host("phone");
+        table.row("device add, wg-quick up", Times.of(() -> wgQuick(phone, deviceFile(phone, "phone.conf"))));
+        String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
+        table.row(
+                "ping m1",
+                await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
+        fabric.ask("device", "remove", "phone");
+        await("the phone is cut off", () -> !phone.reaches(fabric.manager().v4()));
+    }
+}
