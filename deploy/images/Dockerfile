@@ -11,6 +11,14 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
 # The tools of the JDK run for seconds here, which is too short for its better compiler. No image gets this.
 ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
+FROM debian:bookworm-slim AS system
+RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
+  && apt-get update -q \
+  && apt-get install -q -y --no-install-recommends \
+    fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
+  && rm -rf /var/lib/apt/lists/*
+COPY collect /build/
+
 # A start of a manager with all commands, and one of an agent alone, show which classes are loaded then.
 FROM jdk AS classes
 COPY kit /build/kit
@@ -28,14 +36,6 @@ COPY runtime unsign /build/
 COPY agent /opt/fabric
 COPY --from=classes /build/agent.list /build/classes.list
 RUN /build/runtime /opt/fabric
-
-FROM debian:bookworm-slim AS system
-RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
-  && apt-get update -q \
-  && apt-get install -q -y --no-install-recommends \
-    fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
-  && rm -rf /var/lib/apt/lists/*
-COPY collect /build/
 
 FROM system AS manager-root
 COPY --from=manager-java /opt/fabric /opt/fabric
