@@ -161,6 +161,7 @@ public final class Agent implements AutoCloseable {
         }
         tunnel.onChange(agent.pace::linksChanged);
         agent.host.onChange(agent.pace::linksChanged);
+        agent.gateway.onKeys(agent.pace::wake);
         agent.reconcileOnce();
         agent.reconciling.start();
         agent.hearing.start();

@@ -64,6 +64,7 @@ final class Gateway {
     private final NodeStore store;
     private final NodeStore.Identity identity;
     private final AtomicReference<@Nullable GatewayKeys> fetched = new AtomicReference<>();
+    private volatile Runnable learned = () -> {};
     private volatile boolean lacksKeys;
     private volatile Map<NodeId, Endpoint> calls = Map.of();
     private volatile Map<NodeId, ActualPeer> entries = Map.of();
@@ -257,6 +258,12 @@ final class Gateway {
     /** Takes the keys that a manager gave, on any thread. */
     void learn(GatewayKeys given) {
         fetched.set(given);
+        learned.run();
+    }
+
+    /** @param listener runs when a manager has given keys */
+    void onKeys(Runnable listener) {
+        learned = listener;
     }
 
     /** Sets the devices with which this gateway begins a handshake, on any thread. */

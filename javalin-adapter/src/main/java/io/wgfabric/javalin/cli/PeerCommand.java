@@ -12,6 +12,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.javalin.server.Access;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -355,7 +356,9 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = place.store();
+            // A manager offers networks as any node does, for instance to be the exit of its devices.
+            NodeStore ofManager = Access.node(place.store().folder());
+            NodeStore store = ofManager.hasJoined() ? ofManager : place.store();
             NodeStore.Identity identity = store.identity();
             boolean hub = networks.contains("hub");
             List<String> behind = NodeCommand.networks(networks).stream()

@@ -94,7 +94,7 @@ class TextTableTest {
             assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
             assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
             assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
-            assertTrue(run("node list -o wide").out().contains("JOINED\n"));
+            assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
             for (String same : List.of("ipam list", "key list", "operator list", "mesh show")) {
                 Run wide = run(same + " -o wide");
                 assertEquals(0, wide.exit(), wide.err());

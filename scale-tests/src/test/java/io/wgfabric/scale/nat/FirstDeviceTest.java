@@ -1,5 +1,7 @@
 package io.wgfabric.scale.nat;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,10 @@ final class FirstDeviceTest extends LabTest {
         table.row(
                 "ping m1",
                 await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
+        route(fabric.manager(), "0.0.0.0/0");
+        assertTrue(fabric.manager()
+                .fabric("device", "add", "laptop", "--exit", "--qr")
+                .matches("(?s).*AllowedIPs = 0.0.0.0/0.*▀.*"));
         fabric.ask("device", "remove", "phone");
         await("the phone is cut off", () -> !phone.reaches(fabric.manager().v4()));
     }
