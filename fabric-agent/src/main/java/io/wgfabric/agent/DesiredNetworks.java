@@ -116,8 +116,8 @@ final class DesiredNetworks {
 
     /**
      * Returns the prefixes that each node's entry carries: its own addresses and the networks behind it if it is
-     * reached directly, and those of the nodes and devices that it forwards to. The hub of a spoke carries the pools, and the
-     * networks behind other spokes.
+     * reached directly, and those of the nodes and devices that it forwards to. The hub of a spoke carries the pools,
+     * and the networks behind other spokes.
      */
     private static Map<NodeId, Set<Prefix>> carried(Netmap netmap, Member self, Surroundings around) {
         Map<NodeId, Set<Prefix>> carried = new HashMap<>();

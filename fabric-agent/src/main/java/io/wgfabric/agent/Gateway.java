@@ -103,7 +103,10 @@ final class Gateway {
         }
     }
 
-    /** Removes what the configuration does not allow any more. This comes before the packet filter forgets those devices. */
+    /**
+     * Removes the entries that the configuration does not allow any more, before the packet filter forgets those
+     * devices. A device that is to be called loses its entry too, and gets a fresh one.
+     */
     void dismiss(Netmap netmap, Member self) {
         Gateways shared = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys have = keys;
@@ -273,7 +276,10 @@ final class Gateway {
                         HeartbeatAnswer.Call::device, HeartbeatAnswer.Call::endpoint, (one, other) -> one));
     }
 
-    /** Returns the reports for the next heartbeat, on the talking thread: new handshakes first, then those that waited longest. */
+    /**
+     * Returns the reports for the next heartbeat, on the talking thread: new handshakes first, then those that waited
+     * longest.
+     */
     List<DeviceReport> report() {
         Map<NodeId, ActualPeer> met = entries;
         told.entrySet().removeIf(each -> {

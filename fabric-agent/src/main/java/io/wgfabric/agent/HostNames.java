@@ -82,7 +82,9 @@ final class HostNames {
         }
     }
 
-    /** Answers devices while this node is a gateway. They ask for all names here, so the host's servers get the others. */
+    /**
+     * Answers devices while this node is a gateway. They ask for all names here, so the host's servers get the others.
+     */
     private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
         Gateways shared = self.isGateway() ? netmap.gateways() : null;
         Address address = shared == null ? null : shared.addresses().get(0);

@@ -35,7 +35,10 @@ final class HostRules {
     private final Forwarding forwarding;
     private final PacketFilter filter;
     private final HostNames names;
+
+    /** Other firewalls are told of the interface for devices only on a gateway. */
     private final Neighbours ofPlanes;
+
     private final Neighbours ofGateway;
 
     /** The last forwarding that managers asked for and that this host does not do, or only in part. */

@@ -174,8 +174,8 @@ final class Reporting {
     }
 
     /**
-     * Sets what the next heartbeat reports. If the interfaces have settled and a rotation waits for it, or a gateway needs keys, it is
-     * sent at once.
+     * Sets what the next heartbeat reports. If the interfaces have settled and a rotation waits for it, or a gateway
+     * needs keys, it is sent at once.
      */
     void report(Convergence now, boolean rotating) {
         boolean news = rotating && progress.settled().isBefore(now.settled());
@@ -391,8 +391,8 @@ final class Reporting {
     }
 
     /**
-     * Asks a manager without a tunnel whether this node is behind a NAT, so that it reaches out to the others. WireGuard
-     * has its port to itself; most NATs keep a port's number, so the answer is taken with that one.
+     * Asks a manager without a tunnel whether this node is behind a NAT, so that it reaches out to the others.
+     * WireGuard has its port to itself; most NATs keep a port's number, so the answer is taken with that one.
      */
     private void askStun(String manager) {
         InetSocketAddress server = new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), Stun.PORT);

@@ -518,8 +518,8 @@ public sealed interface Command {
     }
 
     /**
-     * Names the gateways, and says how devices reach them. An import brings pools and devices along, so that all of it is
-     * done or nothing.
+     * Names the gateways, and says how devices reach them. An import brings pools and devices along, so that all of it
+     * is done or nothing.
      *
      * @param shared without addresses to keep those of before, or to get one from the pools
      * @param nodes hubs, at most {@link Limits#GATEWAYS}; none to serve no device any more

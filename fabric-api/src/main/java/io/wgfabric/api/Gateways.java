@@ -23,7 +23,9 @@ public record Gateways(PublicKey key, String host, int port, List<Address> addre
     /** The characters of a host that all clients take; Android refuses a whole file for an underscore. */
     private static final Pattern HOST = Pattern.compile("[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f:]{2,39}");
 
-    /** @throws IllegalArgumentException if host or port could not stand in a file, or two addresses are of one family */
+    /**
+     * @throws IllegalArgumentException if host or port could not stand in a file, or two addresses are of one family
+     */
     public Gateways {
         Objects.requireNonNull(key);
         addresses = Device.oneOfEachFamily(addresses);

@@ -186,7 +186,10 @@ public final class DeviceAdmission {
                 allowed);
     }
 
-    /** Returns the networks behind other nodes. One that holds a gateway is left out: it would lead the tunnel into itself. */
+    /**
+     * Returns the networks behind other nodes. One that holds a gateway is left out: it would lead the tunnel into
+     * itself.
+     */
     private static Stream<Prefix> sites(FabricView view, Node device) {
         List<Prefix> near = new ArrayList<>(device.routes().approved());
         gateways(view)

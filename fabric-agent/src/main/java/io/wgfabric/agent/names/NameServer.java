@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves DNS at a node's address in the fabric: over UDP and TCP to its own host, on a hub over UDP to the spokes, and at the shared address of gateways to devices.
- * Anybody else gets no answer at all. The DNS library is loaded by the first question. Thread-safe.
+ * Serves DNS at a node's address in the fabric: over UDP and TCP to its own host, on a hub over UDP to the spokes, and
+ * at the shared address of gateways to devices. Anybody else gets no answer at all. The DNS library is loaded by the
+ * first question. Thread-safe.
  */
 public final class NameServer implements AutoCloseable {
     /** The port of every agent's server. Port 53 is left to the host's own programs wherever that is possible. */

@@ -29,8 +29,8 @@ import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 
 /**
- * Answers DNS messages (RFC 1035 section 4). Programs of this host and devices get the fabric's names, and other names from the
- * servers that have them. Other nodes get the fabric's names alone. Thread-safe; nothing blocks.
+ * Answers DNS messages (RFC 1035 section 4). Programs of this host and devices get the fabric's names, and other names
+ * from the servers that have them. Other nodes get the fabric's names alone. Thread-safe; nothing blocks.
  */
 final class Resolver {
     private static final byte[] SILENCE = {};
@@ -45,7 +45,9 @@ final class Resolver {
 
     private final Semaphore forwarding = new Semaphore(MAX_FORWARDED);
 
-    /** The last answer of a hub to each question, for the time in which none answers (RFC 8767); the oldest goes first. */
+    /**
+     * The last answer of a hub to each question, for the time in which none answers (RFC 8767); the oldest goes first.
+     */
     private final Map<Record, Message> remembered = new LinkedHashMap<>();
 
     private @Nullable Netmap zoned;

@@ -11,8 +11,8 @@ public final class SiteLines {
     private SiteLines() {}
 
     /**
-     * Returns the networks into which the main table has no route by a link with a carrier. The default route does not count:
-     * it is still there when the cable to the site is pulled. Blocking, as {@link Tunnel}.
+     * Returns the networks into which the main table has no route by a link with a carrier. The default route does not
+     * count: it is still there when the cable to the site is pulled. Blocking, as {@link Tunnel}.
      */
     public static List<Prefix> unreachable(List<Prefix> networks) {
         return networks.stream().filter(network -> !isReached(network)).toList();

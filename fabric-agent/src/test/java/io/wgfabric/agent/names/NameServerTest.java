@@ -47,7 +47,9 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 
-/** Name servers on loopback addresses, asked over real sockets. Node 1 is a hub, 2 may reach 3, and nobody reaches 4. */
+/**
+ * Name servers on loopback addresses, asked over real sockets. Node 1 is a hub, 2 may reach 3, and nobody reaches 4.
+ */
 final class NameServerTest {
     private static final Dns DNS = new Dns(
             "fabric.internal",

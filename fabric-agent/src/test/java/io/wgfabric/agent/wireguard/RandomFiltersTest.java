@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares what nft lets in by random rules with what a look at each rule says, by real connections. What the rules close is closed at
- * once; what they open may take a moment, since a copy of the last ones counts until it is replaced.
+ * Compares what nft lets in by random rules with what a look at each rule says, by real connections. What the rules
+ * close is closed at once; what they open may take a moment, since a copy of the last ones counts until it is replaced.
  */
 class RandomFiltersTest {
     /** {@code -Dfilters=1000} takes three minutes. */
@@ -198,7 +198,9 @@ class RandomFiltersTest {
             return answer.toString();
         }
 
-        /** Nobody listens: a packet that comes in is refused by the machine, and one that is dropped is not answered. */
+        /**
+         * Nobody listens: a packet that comes in is refused by the machine, and one that is dropped is not answered.
+         */
         private static boolean isRefused(SocketChannel channel) throws IOException {
             try (channel) {
                 return channel.finishConnect();

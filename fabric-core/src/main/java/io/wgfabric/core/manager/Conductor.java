@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Does the work of the leading manager that nobody asks for: makes the quorum follow the membership, raises the
  * cluster's level once every manager knows the next, rotates keys that are old, takes rotations from phase to phase,
- * lets standbys take over, removes ephemeral nodes that have gone and devices that have expired, and ends quarantines whose time is over. Level-triggered and idempotent: each
- * tick looks at what is and does what is missing, so a new leader goes on where the old one died. Confined to the
- * thread that ticks.
+ * lets standbys take over, removes ephemeral nodes that have gone and devices that have expired, and ends quarantines
+ * whose time is over. Level-triggered and idempotent: each tick looks at what is and does what is missing, so a new
+ * leader goes on where the old one died. Confined to the thread that ticks.
  */
 public final class Conductor {
     /** The time between two ticks. */

@@ -59,7 +59,9 @@ public final class Failover {
         return new HeartbeatAnswer.Duty(shared, led && node.isGateway() ? calls(node) : List.of());
     }
 
-    /** Returns the devices of gateways that have gone. One gateway calls them all: two would take them from each other. */
+    /**
+     * Returns the devices of gateways that have gone. One gateway calls them all: two would take them from each other.
+     */
     private List<HeartbeatAnswer.Call> calls(Node gateway) {
         List<NodeId> living = livingGateways();
         if (living.indexOf(gateway.id()) != 0) {
@@ -112,8 +114,8 @@ public final class Failover {
     }
 
     /**
-     * Whether a router was heard just now, and for a while before. If both fall silent or come back together, the managers'
-     * line has failed, and no router.
+     * Whether a router was heard just now, and for a while before. If both fall silent or come back together, the
+     * managers' line has failed, and no router.
      */
     private boolean isSteady(Node router) {
         return router.isDevice()

@@ -234,8 +234,8 @@ final class MeshRules {
     }
 
     /**
-     * Gives the networks of a router that goes to its standbys, in the same decision: a network that is in no configuration
-     * is not routed into the fabric, and its packets would leave in the clear.
+     * Gives the networks of a router that goes to its standbys, in the same decision: a network that is in no
+     * configuration is not routed into the fabric, and its packets would leave in the clear.
      */
     static void handOver(Draft draft, Node going) {
         for (Prefix network : going.routes().carried()) {

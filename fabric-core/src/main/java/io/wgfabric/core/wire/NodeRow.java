@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastSeen when it was last heard of, by the answering manager's clock
  * @param rotation the phase of the rotation that is under way
  * @param keysSince when the others heard of its newest keys
+ * @param device absent for a node with an agent
  * @param stale true if it was asked for alone and no majority confirmed it; absent otherwise
  */
 public record NodeRow(
@@ -113,7 +114,8 @@ public record NodeRow(
     /**
      * @param hub whether it forwards between nodes that have no tunnel with each other
      * @param offeredRoutes networks behind it that it would forward to; absent if there are none
-     * @param routes the networks among them that the others send to it; absent if there are none
+     * @param routes the networks among them that are approved; absent if there are none
+     * @param standbyRoutes the approved ones that another router carries now; absent if there are none
      */
     public record Forwarding(
             boolean hub,

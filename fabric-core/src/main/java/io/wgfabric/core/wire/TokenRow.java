@@ -103,7 +103,8 @@ public record TokenRow(
      * A new token. This answer is the only place where it can be read.
      *
      * @param token the text to hand out
-     * @param joinCommand the command to run on the machine that shall join
+     * @param joinCommand the command to run on the machine that shall join; for devices the link to open
+     * @param qr that link as a QR code in SVG; absent for other roles
      */
     public record TokenCreated(
             @JsonUnwrapped TokenRow row,

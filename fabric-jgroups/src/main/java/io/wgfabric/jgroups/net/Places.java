@@ -138,8 +138,8 @@ final class Places {
     }
 
     /**
-     * Returns whether every name has an address, and every place passes a test. The order matters: places that were read
-     * before the first lookup ended are none, and a founder would believe that it has asked all.
+     * Returns whether every name has an address, and every place passes a test. The order matters: places that were
+     * read before the first lookup ended are none, and a founder would believe that it has asked all.
      */
     boolean areAll(Predicate<Place> test) {
         return known && all().stream().allMatch(test);

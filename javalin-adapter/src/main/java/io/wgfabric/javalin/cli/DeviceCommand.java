@@ -224,6 +224,9 @@ final class DeviceCommand {
         @Parameters(paramLabel = "DEVICE", description = "Its id or name.")
         private String device = "";
 
+        @Option(names = "--keep-token", description = "Let its join token go on admitting others.")
+        private boolean keepToken;
+
         @Mixin
         private Confirmation confirmation = new Confirmation();
 
@@ -234,7 +237,7 @@ final class DeviceCommand {
             }
             confirmation.require("Remove device " + device + " for good?");
             printer.print(
-                    call("DELETE", device, "", null),
+                    call("DELETE", device, "?keep-token=" + keepToken, null),
                     () -> "Device " + device + " is removed; its file admits nobody any more.\n");
             return 0;
         }
