@@ -9,9 +9,7 @@ import java.nio.file.Path;
 
 /** Does what people do at the page, by the texts that they see. */
 final class Pages {
-    static final String[] VIEWS = {
-        "Overview", "Nodes", "Devices", "Mesh", "Tokens", "Addresses", "Access", "Audit", "Metrics"
-    };
+    static final String[] VIEWS = {"Overview", "Nodes", "Mesh", "Tokens", "Addresses", "Access", "Audit", "Metrics"};
 
     private Pages() {}
 

@@ -347,9 +347,7 @@ class WebPageCheck {
         Pages.button(page, "Add device").click();
         assertThat(Pages.row(page, "laptop-1")).containsText("m1");
         assertThat(Pages.row(page, "phone-1")).containsText("offline");
-        page.screenshot(new Page.ScreenshotOptions()
-                .setPath(Path.of("target", "devices.png"))
-                .setFullPage(true));
+        assertEquals(List.of(), Browser.findings(page));
         for (String device : List.of("phone-1", "laptop-1")) {
             fabric.submit(new Command.RemoveNode(
                     fabric.managers
