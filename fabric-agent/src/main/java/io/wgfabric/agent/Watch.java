@@ -94,6 +94,9 @@ final class Watch implements AutoCloseable {
     private volatile @Nullable InputStream open;
     private final AtomicLong opened = new AtomicLong();
 
+    /** Whether the reader waits for a manager to open a stream; guarded by this. Only then it may be interrupted. */
+    private boolean connecting;
+
     Watch(ControlClient client, Listener listener) {
         this.client = client;
         this.listener = listener;
@@ -123,7 +126,7 @@ final class Watch implements AutoCloseable {
         Duration pause = MIN_PAUSE;
         while (!closed) {
             Duration longest = MAX_PAUSE;
-            try (InputStream stream = client.open("/v1/watch" + listener.query())) {
+            try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
                 open = stream;
                 opened.incrementAndGet();
@@ -149,6 +152,21 @@ final class Watch implements AutoCloseable {
             LockSupport.parkNanos(
                     pause.toNanos() / 2 + ThreadLocalRandom.current().nextLong(pause.toNanos()));
             pause = next(pause, longest);
+        }
+    }
+
+    private InputStream connect(String path) {
+        synchronized (this) {
+            connecting = true;
+        }
+        try {
+            return client.open(path);
+        } finally {
+            synchronized (this) {
+                connecting = false;
+                // An interrupt that came late would close the file to which the listener writes next.
+                var unused = Thread.interrupted();
+            }
         }
     }
 
@@ -217,8 +235,13 @@ final class Watch implements AutoCloseable {
         }
     }
 
-    /** Ends the stream or the pause before it, so that the next one is opened. */
+    /** Ends the stream, the wait for it or the pause before it, so that the next one is opened. */
     void reopen() {
+        synchronized (this) {
+            if (connecting) {
+                reader.interrupt();
+            }
+        }
         LockSupport.unpark(reader);
         InputStream stream = open;
         if (stream != null) {
