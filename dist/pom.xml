@@ -31,9 +31,53 @@
     <plugins>
       <!-- These run in this order: each takes what the one before it made. -->
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <!-- Libraries that an earlier build left might be of another version. -->
+          <execution>
+            <id>anew</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>unsign</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/../deploy/images/unsign</executable>
+              <arguments>
+                <argument>${project.build.directory}/lib</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <id>completion</id>
             <phase>prepare-package</phase>
@@ -45,7 +89,7 @@
               <arguments>
                 <argument>-classpath</argument>
                 <classpath/>
-                <argument>io.wgfabric.javalin.cli.FabricCommand</argument>
+                <argument>io.wgfabric.javalin.cli.Start</argument>
                 <argument>completion</argument>
                 <argument>bash</argument>
               </arguments>

@@ -6,16 +6,18 @@ FROM debian:bookworm-slim AS jdk
 # A layer that was not finished is made again, so nothing has to reach the disk file by file.
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
-  && apt-get install -q -y --no-install-recommends openjdk-17-jdk-headless binutils \
+  && apt-get install -q -y --no-install-recommends openjdk-17-jdk-headless binutils unzip \
   && rm -rf /var/lib/apt/lists/*
 # The tools of the JDK run for seconds here, which is too short for its better compiler. No image gets this.
 ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 FROM debian:bookworm-slim AS system
+COPY newest-wireguard-go /build/
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends \
     fping iproute2 nftables tini wireguard-go wireguard-tools zlib1g libstdc++6 \
+  && /build/newest-wireguard-go \
   && rm -rf /var/lib/apt/lists/*
 COPY collect /build/
 

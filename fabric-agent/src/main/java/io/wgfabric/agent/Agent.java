@@ -5,6 +5,7 @@ import io.wgfabric.agent.paths.Path;
 import io.wgfabric.agent.paths.Paths;
 import io.wgfabric.agent.paths.Signals;
 import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.FirstHandshakes;
 import io.wgfabric.agent.wireguard.Plan;
@@ -32,7 +33,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +64,7 @@ public final class Agent implements AutoCloseable {
     private final PairKeys pairKeys;
 
     private final Pace pace = new Pace();
+    private final Focus focus = new Focus();
 
     /** The last problem with the routing rules; used by the reconciling thread alone. */
     private String wayless = "";
@@ -102,7 +103,7 @@ public final class Agent implements AutoCloseable {
             thread.setDaemon(true);
             return thread;
         });
-        pairKeys = new PairKeys(store, client, identity.node(), talking, pace::wake);
+        pairKeys = new PairKeys(store, client, identity.node(), talking, this::lookAtAll);
         CertificateRenewal renewal = new CertificateRenewal(store, client, clock);
         hearing = new Hearing(
                 identity.node(),
@@ -112,7 +113,7 @@ public final class Agent implements AutoCloseable {
                 pace::wake);
         reporting = new Reporting(
                 identity,
-                tunnel.backend(),
+                tunnel::backend,
                 client,
                 hearing,
                 renewal,
@@ -159,9 +160,9 @@ public final class Agent implements AutoCloseable {
         if (restored != null) {
             agent.networks.look(restored.pools());
         }
-        tunnel.onChange(agent.pace::linksChanged);
-        agent.host.onChange(agent.pace::linksChanged);
-        agent.gateway.onKeys(agent.pace::wake);
+        tunnel.onChange(agent::linksChanged);
+        agent.host.onChange(agent::linksChanged);
+        agent.gateway.onKeys(agent::lookAtAll);
         agent.reconcileOnce();
         agent.reconciling.start();
         agent.hearing.start();
@@ -221,7 +222,7 @@ public final class Agent implements AutoCloseable {
         }
         Instant now = clock.instant();
         if (last.isOldFor(node, now)) {
-            pace.wake();
+            lookAtAll();
         }
         return last.of(node, now);
     }
@@ -237,6 +238,16 @@ public final class Agent implements AutoCloseable {
         ended.countDown();
         // This comes last, since it waits for a folder that may hang.
         endMetrics();
+    }
+
+    private void lookAtAll() {
+        focus.widen();
+        pace.wake();
+    }
+
+    private void linksChanged() {
+        focus.widen();
+        pace.linksChanged();
     }
 
     private void reconcileUntilClosed() {
@@ -286,6 +297,7 @@ public final class Agent implements AutoCloseable {
             if (hearing.isQuarantined()) {
                 tunnel.tearDown();
                 gateway.leave();
+                focus.widen();
                 return Pace.REPAIR;
             }
             Netmap.Member self =
@@ -293,72 +305,9 @@ public final class Agent implements AutoCloseable {
             if (current == null || self == null) {
                 return Pace.REPAIR;
             }
-            ActualNetwork actual = tunnel.read();
-            turnKeys(self, actual);
-            pairKeys.follow(current, self);
-            Instant now = clock.instant();
-            Sight seen = new Sight(current, actual, now);
-            sight = seen;
             hearWhoLeft(current, self);
-            Map<NodeId, Path> chosen = paths.decide(current, self, actual, echoes::of, now);
-            echoes.ask(current, paths.watched(), paths.doubted());
-            // The signal is sent now, while there are still entries by which it may get through.
-            signals.leave(paths.left().stream()
-                    .flatMap(node -> current.member(node).stream())
-                    .flatMap(member -> member.addresses().stream().limit(1))
-                    .toList());
-            if (relocation.look(networks.addresses(), seen.managers(), now)) {
-                tunnel.apply(Relocation.afresh(actual));
-                reporting.moved();
-            }
-            if (relocation.isUnderWay(now)) {
-                signals.greet(seen.talking());
-            }
-            int mtu = Underlay.mtu(current.mtu(), self.endpoints());
-            NodeId exit = routing.exit(self);
-            DesiredNetworks.Surroundings around =
-                    new DesiredNetworks.Surroundings(chosen, paths.hub(), mtu, networks.attached(), exit, pairKeys::of);
-            DesiredNetwork wanted = networks.usable(DesiredNetworks.of(current, self, keys, around));
-            DesiredNetwork desired = firstHandshakes.pace(wanted, actual, now);
-            Plan plan = Reconciler.reconcile(desired, actual, now);
-            if (!plan.changes().isEmpty()) {
-                pace.work();
-            }
-            gateway.dismiss(current, self);
-            // The packet filter comes first, so that no packet of a new pair comes in before the rules for it are
-            // there.
-            reporting.open(host.admit(current, self));
-            Ways ways = routing.ways(current, self, desired, networks.lines(), client.managers());
-            if (actual.main().publicKey() == null) {
-                // A new interface gets packets at once, and without the rules their answers would leave in the clear.
-                keep(ways);
-            }
-            pace.hold(paths.untilMove(clock.instant()));
-            try {
-                tunnel.apply(plan.changes());
-            } finally {
-                // The routing rules are kept also while the interface cannot be mended: else its packets would leave in
-                // the clear.
-                keep(ways);
-            }
-            tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
-            gateway.keep(current, self, mtu, networks);
-            host.follow(current, self, networks.isHere());
-            Convergence before = reporting.progress();
-            Convergence after = before.after(current.edition(), plan, Vitals.of(current, chosen, actual, now), now);
-            reporting.report(after, current.isRotating());
-            if (plan.changes().isEmpty()) {
-                publishNextKey(self, actual);
-            }
-            boolean moves = self.rotation() != null && !plan.changes().isEmpty();
-            if (plan.settles() && !firstHandshakes.isWaiting() && !moves) {
-                pace.settle();
-                return relocation.isUnderWay(now) ? Pace.shorter(Relocation.PAUSE, paths.pause()) : paths.pause();
-            }
-            if (current.isRotating()) {
-                pace.work();
-            }
-            return Pace.shorter(pace.busy(!after.isWhere(before)), paths.pause());
+            Focus.Part part = focus.next(current, self, paths.restless(), System.nanoTime());
+            return part == null ? compareAll(current, self) : compare(part, current, self);
         } catch (TunnelException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
             return Pace.RETRY;
@@ -367,6 +316,128 @@ public final class Agent implements AutoCloseable {
             LOGGER.log(Level.ERROR, "the interfaces could not be compared, trying again", e);
             return Pace.RETRY;
         }
+    }
+
+    private Duration compareAll(Netmap current, Netmap.Member self) throws IOException {
+        ActualNetwork actual = tunnel.read();
+        turnKeys(self, actual);
+        pairKeys.follow(current, self);
+        Instant now = clock.instant();
+        var unused = paths.decide(current, self, actual, echoes::of, now);
+        askAndTell(current);
+        return mendAll(current, self, actual, now);
+    }
+
+    /** Compares the entries of some pairs, and all else only if their paths turn out to concern others. */
+    private Duration compare(Focus.Part part, Netmap current, Netmap.Member self) throws IOException {
+        ActualNetwork actual = tunnel.read(part.keys(part.looked()));
+        Instant now = clock.instant();
+        if (!actual.main().exists()
+                || actual.spare().exists()
+                || relocation.hasMoved(new Sight(part.looked(), actual, now).managers())) {
+            return compareAll(current, self);
+        }
+        pairKeys.follow(current, self);
+        // The entry of a relay has the addresses of those that it carries.
+        boolean more = part.gone().stream().anyMatch(member -> paths.chosen().get(member.id()) instanceof Path.Relayed);
+        part.gone().stream()
+                .map(Netmap.Member::id)
+                .filter(id -> current.member(id).isEmpty())
+                .forEach(paths::forget);
+        more |= paths.decide(current, part.looked(), self, actual, echoes::of, now);
+        askAndTell(current);
+        if (more) {
+            return mendAll(current, self, tunnel.read(), now);
+        }
+        Plan ofPart =
+                Reconciler.reconcile(desired(part.mended(), self, null), actual.only(part.keys(part.mended())), now);
+        // Routes follow from nodes that are left out here.
+        Plan plan = new Plan(
+                ofPart.changes().stream()
+                        .filter(Change.PeerChange.class::isInstance)
+                        .toList(),
+                ofPart.awaited());
+        reporting.open(host.admit(current, self));
+        tunnel.apply(plan.changes());
+        host.followNames(current);
+        Convergence before = reporting.progress();
+        reporting.report(before.after(current.edition(), plan, before.vitals(), before.looked()), false);
+        if (plan.settles()) {
+            focus.settle(current);
+        }
+        return Pace.shorter(paths.pause(), focus.untilAll(System.nanoTime()));
+    }
+
+    /** Asks about the paths that are watched, and tells those whose paths were left while their entries are still there. */
+    private void askAndTell(Netmap current) {
+        echoes.ask(current, paths.watched(), paths.doubted());
+        signals.leave(paths.left().stream()
+                .flatMap(node -> current.member(node).stream())
+                .flatMap(member -> member.addresses().stream().limit(1))
+                .toList());
+    }
+
+    private DesiredNetwork desired(Netmap nodes, Netmap.Member self, @Nullable NodeId exit) {
+        int mtu = Underlay.mtu(nodes.mtu(), self.endpoints());
+        DesiredNetworks.Surroundings around = new DesiredNetworks.Surroundings(
+                paths.chosen(), paths.hub(), mtu, networks.attached(), exit, pairKeys::of);
+        return networks.usable(DesiredNetworks.of(nodes, self, keys, around));
+    }
+
+    /** Brings the interfaces and the host to what the configuration and the paths say. */
+    private Duration mendAll(Netmap current, Netmap.Member self, ActualNetwork actual, Instant now) throws IOException {
+        Sight seen = new Sight(current, actual, now);
+        sight = seen;
+        if (relocation.look(networks.addresses(), seen.managers(), now)) {
+            tunnel.apply(Relocation.afresh(actual));
+            reporting.moved();
+        }
+        if (relocation.isUnderWay(now)) {
+            signals.greet(seen.talking());
+        }
+        DesiredNetwork desired = firstHandshakes.pace(desired(current, self, routing.exit(self)), actual, now);
+        Plan plan = Reconciler.reconcile(desired, actual, now);
+        if (!plan.changes().isEmpty()) {
+            pace.work();
+        }
+        gateway.dismiss(current, self);
+        // The packet filter comes first, so that no packet of a new pair comes in before the rules for it are
+        // there.
+        reporting.open(host.admit(current, self));
+        Ways ways = routing.ways(current, self, desired, networks.lines(), client.managers());
+        if (actual.main().publicKey() == null) {
+            // A new interface gets packets at once, and without the rules their answers would leave in the clear.
+            keep(ways);
+        }
+        pace.hold(paths.untilMove(clock.instant()));
+        try {
+            tunnel.apply(plan.changes());
+        } finally {
+            // The routing rules are kept also while the interface cannot be mended: else its packets would leave in
+            // the clear.
+            keep(ways);
+        }
+        tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
+        gateway.keep(current, self, desired.mtu(), networks);
+        host.follow(current, self, networks.isHere());
+        Convergence before = reporting.progress();
+        Convergence after = before.after(current.edition(), plan, Vitals.of(current, paths.chosen(), actual, now), now);
+        reporting.report(after, current.isRotating());
+        if (plan.changes().isEmpty()) {
+            publishNextKey(self, actual);
+        }
+        boolean moves = self.rotation() != null && !plan.changes().isEmpty();
+        if (plan.settles() && !firstHandshakes.isWaiting() && !moves) {
+            pace.settle();
+            if (!current.isRotating() && !relocation.isUnderWay(now)) {
+                focus.settle(current);
+            }
+            return relocation.isUnderWay(now) ? Pace.shorter(Relocation.PAUSE, paths.pause()) : paths.pause();
+        }
+        if (current.isRotating()) {
+            pace.work();
+        }
+        return Pace.shorter(pace.busy(!after.isWhere(before)), paths.pause());
     }
 
     /**

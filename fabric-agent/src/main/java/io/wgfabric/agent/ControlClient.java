@@ -73,10 +73,10 @@ public final class ControlClient {
      * @param bearer an operator's credential, or null for a client that shows a certificate or needs no credential
      */
     public ControlClient(SSLContext tls, List<String> managers, @Nullable String bearer) {
-        this(new HttpClients(tls), managers, bearer);
+        this(new HttpClients(() -> tls), managers, bearer);
     }
 
-    private ControlClient(HttpClients clients, List<String> managers, @Nullable String bearer) {
+    ControlClient(HttpClients clients, List<String> managers, @Nullable String bearer) {
         this.clients = clients;
         this.managers = new Managers(managers);
         this.bearer = bearer;
@@ -84,7 +84,12 @@ public final class ControlClient {
 
     /** Returns a client for one manager alone. It goes on to show the certificate that is shown now. */
     public ControlClient at(String manager) {
-        return new ControlClient(clients, List.of(manager), bearer);
+        return at(List.of(manager));
+    }
+
+    /** Returns a client with the same connections, which asks these managers in this order. */
+    public ControlClient at(List<String> others) {
+        return new ControlClient(clients, others, bearer);
     }
 
     /**
@@ -92,7 +97,7 @@ public final class ControlClient {
      * again; a stream that is open lives on until it is closed.
      */
     void setTls(SSLContext newTls) {
-        clients = new HttpClients(newTls);
+        clients = new HttpClients(() -> newTls);
     }
 
     private boolean isSlow() {

@@ -20,6 +20,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rotation;
+import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
@@ -186,6 +187,10 @@ final class DesiredNetworks {
 
     /** Returns the packets that the access policy lets in to this node; null for all packets. */
     static PacketFilter.@Nullable Scope admitted(Netmap netmap, Member self) {
+        List<FilterRule> rules = netmap.filterOf(self).orElse(null);
+        if (rules == null) {
+            return null;
+        }
         List<Prefix> elsewhere = new ArrayList<>(netmap.pools());
         elsewhere.addAll(netmap.routesBeyondHubs());
         netmap.members().stream()
@@ -199,16 +204,14 @@ final class DesiredNetworks {
         if (shared != null) {
             netmap.devices().forEach(device -> behind.addAll(device.prefixes()));
         }
-        return netmap.filterOf(self)
-                .map(rules -> new PacketFilter.Scope(
-                        rules,
-                        self.addresses(),
-                        behind,
-                        self.isHub() ? elsewhere : List.of(),
-                        self.api() == null ? Set.of() : Set.of(HostRouting.port(self.api())),
-                        Set.of(Signals.PORT, NameServer.PORT),
-                        shared == null ? List.of() : shared.addresses()))
-                .orElse(null);
+        return new PacketFilter.Scope(
+                rules,
+                self.addresses(),
+                behind,
+                self.isHub() ? elsewhere : List.of(),
+                self.api() == null ? Set.of() : Set.of(HostRouting.port(self.api())),
+                Set.of(Signals.PORT, NameServer.PORT),
+                shared == null ? List.of() : shared.addresses());
     }
 
     /** Whether a node leads others to the internet. */

@@ -48,6 +48,7 @@ final class HostNames {
     private @Nullable Told told;
     private String problem = "";
     private long triedNanos;
+    private boolean named;
 
     /** @param interfaceName null for a node whose tunnel and names are an application's own matter */
     HostNames(@Nullable String interfaceName) {
@@ -58,6 +59,7 @@ final class HostNames {
 
     /** @param named whether this host's administrator wants the names; a hub answers its spokes in any case */
     void keep(Netmap netmap, Netmap.Member self, boolean named) throws IOException {
+        this.named = named;
         file.keep(named ? netmap : null);
         NetworkInterface link = NetworkInterface.getByName(interfaceName);
         if (link == null || self.addresses().isEmpty()) {
@@ -79,6 +81,15 @@ final class HostNames {
         boolean lost = !problem.isEmpty() || (named && resolver == HostResolver.RESOLVCONF && !listed);
         if (!wanted.equals(told) || (lost && System.nanoTime() - triedNanos > RETRY_NANOS)) {
             tell(wanted, address);
+        }
+    }
+
+    /** Takes the names of a configuration in which nothing else has changed since {@link #keep}. */
+    void follow(Netmap netmap) {
+        file.keep(named ? netmap : null);
+        NameServer.Scope before = scope;
+        if (before != null) {
+            scope = new NameServer.Scope(netmap, before.others());
         }
     }
 

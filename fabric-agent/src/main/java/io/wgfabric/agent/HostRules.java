@@ -94,6 +94,11 @@ final class HostRules {
         }
     }
 
+    /** Follows a configuration in which only nodes have changed that nothing but their names depends on. */
+    void followNames(Netmap current) {
+        names.follow(current);
+    }
+
     /** Removes all of these settings, since the node is no member any more. */
     void clear() {
         forwarding.set(Forwarding.Duty.NONE);

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -40,6 +41,7 @@ final class HostsFile {
     private final String end;
     private final boolean shared;
     private @Nullable Netmap kept;
+    private final IdentityHashMap<Member, String> written = new IdentityHashMap<>();
     private boolean begun;
     private String block = "";
     private @Nullable Seen seen;
@@ -86,7 +88,13 @@ final class HostsFile {
         if (netmap != kept || !begun) {
             begun = true;
             String before = block;
-            block = netmap == null ? "" : begin + lines(netmap) + end;
+            if (netmap == null
+                    || kept == null
+                    || !netmap.names().equals(kept.names())
+                    || written.size() > 2 * netmap.members().size()) {
+                written.clear();
+            }
+            block = netmap == null ? "" : begin + lines(netmap, written) + end;
             kept = netmap;
             // Most changes of a configuration are about keys.
             seen = block.equals(before) && !block.isEmpty() ? seen : null;
@@ -142,11 +150,20 @@ final class HostsFile {
      * gives.
      */
     static String lines(Netmap netmap) {
+        return lines(netmap, new IdentityHashMap<>());
+    }
+
+    /** @param known the lines of members in this domain; a delta leaves those that it does not name the same objects */
+    private static String lines(Netmap netmap, IdentityHashMap<Member, String> known) {
         Dns dns = netmap.names();
-        StringBuilder lines = new StringBuilder();
+        StringBuilder lines = new StringBuilder(128 * netmap.members().size());
         for (Member member : netmap.members()) {
-            member.addresses()
-                    .forEach(address -> line(lines, address, member.name().text(), dns));
+            lines.append(known.computeIfAbsent(member, each -> {
+                StringBuilder own = new StringBuilder();
+                each.addresses()
+                        .forEach(address -> line(own, address, each.name().text(), dns));
+                return own.toString();
+            }));
         }
         for (DnsRecord record : dns.records()) {
             Address own = record.address();

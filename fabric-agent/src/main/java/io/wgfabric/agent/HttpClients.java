@@ -4,6 +4,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -24,16 +25,18 @@ final class HttpClients {
      */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
-    private final SSLContext tls;
-    private HttpClient quick;
+    private final Supplier<SSLContext> source;
+    private @Nullable SSLContext tls;
+    private @Nullable HttpClient quick;
     private @Nullable HttpClient patient;
 
-    HttpClients(SSLContext tls) {
-        this.tls = tls;
-        quick = client(CONNECT_TIMEOUT);
+    /** @param source is asked at the first request, so that a tunnel does not wait for TLS to be set up */
+    HttpClients(Supplier<SSLContext> source) {
+        this.source = source;
     }
 
     private HttpClient client(Duration connectTimeout) {
+        tls = tls == null ? source.get() : tls;
         return HttpClient.newBuilder()
                 .sslContext(tls)
                 .version(HttpClient.Version.HTTP_2)
@@ -43,14 +46,11 @@ final class HttpClients {
 
     synchronized HttpClient get(boolean longer) {
         if (!longer) {
+            quick = quick == null ? client(CONNECT_TIMEOUT) : quick;
             return quick;
         }
-        HttpClient made = patient;
-        if (made == null) {
-            made = client(LONG_CONNECT_TIMEOUT);
-            patient = made;
-        }
-        return made;
+        patient = patient == null ? client(LONG_CONNECT_TIMEOUT) : patient;
+        return patient;
     }
 
     /**
@@ -58,7 +58,7 @@ final class HttpClients {
      * a word until the system gives that up, which takes a quarter of an hour.
      */
     synchronized void forgetAll() {
-        quick = client(CONNECT_TIMEOUT);
+        quick = null;
         patient = null;
     }
 
@@ -68,7 +68,7 @@ final class HttpClients {
             return;
         }
         if (used == quick) {
-            quick = client(CONNECT_TIMEOUT);
+            quick = null;
         } else if (used == patient) {
             patient = null;
         }

@@ -214,7 +214,7 @@ public final class Join {
                         plan.services(),
                         Certificates.request(tls)),
                 waiting);
-        Authorities authorities = check(token, trust, answer, clock);
+        Authorities authorities = check(store, token, trust, answer, clock);
         store.completeJoin(
                 new NodeStore.Identity(
                         answer.cluster(),
@@ -264,7 +264,8 @@ public final class Join {
     /**
      * Returns the authorities to believe. The server has proved the pin; its answer is checked against it all the same.
      */
-    private static Authorities check(JoinToken token, PinTrust trust, JoinAnswer answer, InstantSource clock) {
+    private static Authorities check(
+            NodeStore store, JoinToken token, PinTrust trust, JoinAnswer answer, InstantSource clock) {
         X509Certificate pinned = trust.authority();
         if (pinned == null || !answer.cluster().equals(token.cluster())) {
             throw new ControlException(403, "untrusted", "the manager's answer is not of the token's cluster");
@@ -281,6 +282,7 @@ public final class Join {
                 if (!verified.netmap().isFor(answer.node().id())) {
                     throw new CryptoException("the manager's answer has another node's configuration");
                 }
+                store.handOver(netmap, verified);
             }
             return authorities;
         } catch (CryptoException e) {

@@ -40,8 +40,7 @@ final class LocalNetworks {
     }
 
     /** Logs once if packets to other nodes do not go into the fabric. */
-    void look(Netmap netmap, NodeId self) {
-        look(netmap.pools());
+    void lookForStrays(Netmap netmap, NodeId self) {
         String now = isHere() ? HostNetworks.strays(netmap, self).orElse("") : "";
         if (!now.isEmpty() && !now.equals(strays)) {
             LOGGER.log(Level.WARNING, now);

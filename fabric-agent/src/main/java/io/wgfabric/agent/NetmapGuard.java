@@ -97,7 +97,10 @@ public final class NetmapGuard {
      * @throws CryptoException if nothing of it is to be believed
      */
     synchronized NetmapVerifier.Restored restore(SignedNetmap stored) {
-        NetmapVerifier.Restored restored = verifier.restore(stored);
+        NetmapVerifier.Restored restored = store.takeOver(stored)
+                .map(verified ->
+                        new NetmapVerifier.Restored(verified, stored.deltas().size(), null))
+                .orElseGet(() -> verifier.restore(stored));
         VerifiedNetmap verified = restored.verified();
         requireMine(verified.netmap());
         store.keepNetmap(new SignedNetmap(stored.base(), stored.deltas().subList(0, restored.deltas())));

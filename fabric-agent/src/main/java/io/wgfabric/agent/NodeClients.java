@@ -41,15 +41,20 @@ public final class NodeClients {
 
     /** @param managers {@code HOST:PORT} of the managers to ask */
     public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
-        return new ControlClient(tls(store), managers, null);
+        ShownCertificate shown = shown(store);
+        FabricTrust trust = trust(store);
+        return new ControlClient(new HttpClients(() -> Tls.context(shown, trust)), managers, null);
     }
 
     /**
      * Returns a TLS context that shows the certificate which the node has now, and believes managers of its cluster.
      */
     static SSLContext tls(NodeStore store) throws IOException {
-        return Tls.context(
-                new ShownCertificate(store.tlsKey(), store.certificate(), store.authorities()), trust(store));
+        return Tls.context(shown(store), trust(store));
+    }
+
+    private static ShownCertificate shown(NodeStore store) throws IOException {
+        return new ShownCertificate(store.tlsKey(), store.certificate(), store.authorities());
     }
 
     /** Returns the trust in the managers of the node's cluster. */

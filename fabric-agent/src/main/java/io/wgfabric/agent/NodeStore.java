@@ -17,6 +17,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,6 +52,9 @@ import tools.jackson.core.JacksonException;
  * may be called beside the rest.
  */
 public final class NodeStore {
+    /** The name of the socket in a data folder at which the node that runs takes commands. */
+    public static final String COMMAND_SOCKET = "command.sock";
+
     private static final Logger LOGGER = System.getLogger(NodeStore.class.getName());
     private static final String IDENTITY = "node.json";
     private static final String JOINING = "joining.json";
@@ -108,6 +112,7 @@ public final class NodeStore {
     private static final long MIN_BASE = 16 << 10;
 
     private final Path folder;
+    private Map<SignedNetmap, VerifiedNetmap> handedOver = Map.of();
     private final Remembered<X509Certificate> certificate =
             new Remembered<>(TLS_CERTIFICATE, file -> Certificates.decode(Bytes.of(file)));
     private final Remembered<Authorities> authorities = new Remembered<>(AUTHORITIES, this::authorities);
@@ -242,6 +247,7 @@ public final class NodeStore {
     private void removeAll() throws IOException {
         for (String name : List.of(
                 IDENTITY,
+                COMMAND_SOCKET,
                 JOINING,
                 WIREGUARD,
                 PRESHARED,
@@ -438,6 +444,18 @@ public final class NodeStore {
             throw new IOException("cannot write " + folder.resolve(NETMAP) + ": " + e.getMessage(), e);
         }
         netmapEnd = at + bytes.limit();
+    }
+
+    /** Keeps the configuration that a join has verified, for the agent that follows in this process. */
+    synchronized void handOver(SignedNetmap signed, VerifiedNetmap verified) {
+        handedOver = Map.of(signed, verified);
+    }
+
+    /** Returns what was handed over, once, if it is what is stored. */
+    synchronized Optional<VerifiedNetmap> takeOver(SignedNetmap stored) {
+        Optional<VerifiedNetmap> verified = Optional.ofNullable(handedOver.get(stored));
+        handedOver = Map.of();
+        return verified;
     }
 
     /** Returns the length of the deltas, in lengths of the full configuration. */

@@ -112,12 +112,13 @@ final class PairKeys {
             if (other.id().equals(self.id()) || spokes) {
                 continue;
             }
-            pairs.add(pair(self, other, Plane.MAIN));
-            if (knowsSpare(self) || knowsSpare(other)) {
-                pairs.add(pair(self, other, Plane.SPARE));
+            for (Plane plane : knowsSpare(self) || knowsSpare(other) ? Plane.values() : new Plane[] {Plane.MAIN}) {
+                Pair pair = pair(self, other, plane);
+                if (pair.generation() != 0) {
+                    pairs.add(pair);
+                }
             }
         }
-        pairs.removeIf(pair -> pair.generation() == 0);
         return pairs;
     }
 

@@ -32,16 +32,20 @@ final class Relocation {
      * @param seen the addresses from which the managers' WireGuard was last heard
      */
     boolean look(Set<Address> found, Map<NodeId, Address> seen, Instant now) {
-        boolean moved = (addresses != null && !found.equals(addresses))
-                || seen.entrySet().stream()
-                        .anyMatch(manager -> !managers.getOrDefault(manager.getKey(), manager.getValue())
-                                .equals(manager.getValue()));
+        boolean moved = (addresses != null && !found.equals(addresses)) || hasMoved(seen);
         addresses = found;
         managers = seen;
         if (moved) {
             until = now.plus(WHILE);
         }
         return moved;
+    }
+
+    /** Whether one of these managers is heard from another address than at the last {@link #look}. */
+    boolean hasMoved(Map<NodeId, Address> seen) {
+        return seen.entrySet().stream()
+                .anyMatch(manager -> !managers.getOrDefault(manager.getKey(), manager.getValue())
+                        .equals(manager.getValue()));
     }
 
     /**

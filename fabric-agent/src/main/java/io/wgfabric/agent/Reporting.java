@@ -74,11 +74,11 @@ final class Reporting {
     /** The time without an answer of any manager after which that is logged. */
     private static final Duration ALONE = Duration.ofSeconds(30);
 
-    /** A node that no manager's WireGuard sees asks by STUN at one heartbeat in this many. */
-    private static final int STUN_TURN = 12;
+    /** One heartbeat in this many checks where packets leave, and asks by STUN if no manager's WireGuard sees the node. */
+    private static final int RARELY = 12;
 
     private final NodeStore.Identity identity;
-    private final String backend;
+    private final Supplier<String> backend;
     private final ControlClient client;
     private final Hearing hearing;
     private final CertificateRenewal renewal;
@@ -135,7 +135,7 @@ final class Reporting {
      */
     Reporting(
             NodeStore.Identity identity,
-            String backend,
+            Supplier<String> backend,
             ControlClient client,
             Hearing hearing,
             CertificateRenewal renewal,
@@ -247,7 +247,10 @@ final class Reporting {
         try {
             Netmap current = hearing.netmap();
             if (current != null) {
-                networks.look(current, identity.node());
+                networks.look(current.pools());
+            }
+            if (current != null && beats % RARELY == 0) {
+                networks.lookForStrays(current, identity.node());
             }
             routing.resolve(client.managers());
             if (renewal.look()) {
@@ -299,7 +302,7 @@ final class Reporting {
                 now.applied().revision(),
                 now.settled().epoch() == now.applied().epoch() ? now.settled().revision() : Revision.ZERO,
                 Version.text(),
-                backend,
+                backend.get(),
                 now.vitals().livePeers(),
                 now.vitals().traffic(),
                 renewal.authority(),
@@ -331,7 +334,7 @@ final class Reporting {
         }
         List<Address> own = Reach.addresses(identity.advertise(), client.managers());
         whereabouts.retain(client.managers());
-        if (!sighted && beats % STUN_TURN == 0) {
+        if (!sighted && beats % RARELY == 0) {
             askStun(client.managers().get(0));
         }
         whereabouts.another(client.managers(), own).ifPresent(this::askAnother);

@@ -18,7 +18,6 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.JoinTokens;
@@ -40,6 +39,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -154,13 +154,12 @@ public final class Admission {
      * the token could drive out others who joined with it.
      */
     private CompletionStage<Void> succeed(JoinNode command, Instant end) {
-        Node before = fabric.view().nodes().stream()
+        Node before = Optional.ofNullable(command.name())
+                .flatMap(fabric.view()::node)
                 .filter(node -> node.ephemeral()
-                        && node.name().equals(command.name())
                         && Objects.equals(node.token(), command.token())
                         && !node.id().equals(command.node())
                         && !node.isQuarantined())
-                .findFirst()
                 .orElse(null);
         if (before == null) {
             return CompletableFuture.completedFuture(null);
@@ -199,7 +198,7 @@ public final class Admission {
         Revision asked = fabric.view().revision();
         // The certificate is issued before the command, so that a failure takes no use; it is handed out only if the
         // node is admitted.
-        Bytes certificate = Certificates.encode(keyring.authority().issueNode(tlsKey, identity, clock.instant()));
+        Bytes certificate = keyring.authority().issueEncoded(tlsKey, identity, clock.instant());
         return fabric.submit(actor, bound, command).thenApply(outcome -> {
             if (outcome instanceof Outcome.Rejected && command.token() != null) {
                 refusals.named(command.token());

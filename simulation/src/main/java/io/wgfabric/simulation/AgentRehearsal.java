@@ -3,19 +3,29 @@ package io.wgfabric.simulation;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.Join;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.Preload;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.Tunnel;
+import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -39,6 +49,7 @@ final class AgentRehearsal {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Path folder = Path.of(arguments[0]);
         Rehearsal.command("peer", "join", "--token", "none", "--data", folder.toString());
+        new Preload(true).start();
         String token = Objects.requireNonNull(System.getenv(TOKEN), TOKEN);
         NodeStore store = join(folder.resolve("p1"), token);
         Heard heard = new Heard();
@@ -66,12 +77,34 @@ final class AgentRehearsal {
      * Uses what a real tunnel does: it runs programs, talks to one through a socket in the file system, and measures
      * peers.
      */
-    private static void useSystem() throws IOException, InterruptedException {
+    static void useSystem() throws IOException, InterruptedException {
         Process process = new ProcessBuilder("true").start();
         process.getInputStream().readAllBytes();
         process.onExit().join();
-        SocketChannel.open(StandardProtocolFamily.UNIX).close();
+        try (ServerSocketChannel server =
+                        ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(null);
+                SocketChannel client = SocketChannel.open(server.getLocalAddress())) {
+            client.write(ByteBuffer.allocate(1));
+            Files.delete(((UnixDomainSocketAddress) server.getLocalAddress()).getPath());
+        }
         DatagramChannel.open().close();
+        try {
+            // The program 'true' is run in the place of each one, so nothing is changed, and no rule is found after it.
+            Address own = Address.parse("192.0.2.1");
+            Tunnels.open("wgf0", Set.of(), List.of("true"))
+                    .keep(new Ways(
+                            List.of(own),
+                            List.of(own.toPrefix()),
+                            List.of(),
+                            List.of(),
+                            Set.of(),
+                            Set.of(1),
+                            Set.of(),
+                            Set.of(),
+                            false));
+        } catch (TunnelException e) {
+            // What was loaded until here is archived.
+        }
     }
 
     /**

@@ -3,6 +3,7 @@ package io.wgfabric.simulation;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.javalin.cli.Start;
 import io.wgfabric.javalin.server.AgentMesh;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
@@ -30,8 +31,8 @@ import picocli.CommandLine;
  * behind.
  */
 public final class Rehearsal {
-    private static final List<String> MODULES =
-            List.of("fabric-api", "fabric-core", "fabric-jgroups", "fabric-agent", "javalin-adapter", "jose4j");
+    private static final List<String> MODULES = List.of(
+            "fabric-api", "fabric-core", "fabric-jgroups", "fabric-agent", "javalin-adapter", "jose4j", "picocli");
 
     private Rehearsal() {}
 
@@ -48,6 +49,8 @@ public final class Rehearsal {
         }
         // Some classes are loaded only while tunnels exist, which this process must not make.
         loadClasses(MODULES, List.of(""));
+        AgentRehearsal.useSystem();
+        Start.main(new String[] {"--version"});
         System.exit(0);
     }
 
@@ -74,6 +77,8 @@ public final class Rehearsal {
                     "--data",
                     folder.resolve("p1").toString());
             command("lab", "--peers", "0");
+            command("--help");
+            command("tokn");
             if (agentClasses != null) {
                 String created =
                         command("token", "create", "--role", "peer", "--uses", "2", "-o", "json", "--context", context);

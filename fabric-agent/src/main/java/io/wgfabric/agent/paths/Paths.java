@@ -10,14 +10,18 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,7 +122,13 @@ public final class Paths {
     /** The state of a pair as WireGuard reports it, both planes together. */
     private record Session(@Nullable Instant handshake, boolean live, long received, long sent) {}
 
-    private Map<NodeId, Pair> pairs = new HashMap<>();
+    private final Map<NodeId, Pair> pairs = new HashMap<>();
+    private Map<NodeId, Path> chosen = new LinkedHashMap<>();
+    private Set<NodeId> restless = new HashSet<>();
+
+    /** The relays that were alive at the last decision. */
+    private List<NodeId> alive = List.of();
+
     private Set<NodeId> watched = new TreeSet<>();
     private Set<NodeId> doubted = new TreeSet<>();
     private Set<NodeId> left = new TreeSet<>();
@@ -135,24 +145,71 @@ public final class Paths {
      */
     public Map<NodeId, Path> decide(
             Netmap netmap, Member self, ActualNetwork actual, Function<NodeId, Echo> echoes, Instant wallClock) {
+        pairs.keySet().retainAll(netmap.agents().stream().map(Member::id).collect(Collectors.toSet()));
+        chosen = new LinkedHashMap<>();
+        decide(netmap, netmap, self, actual, echoes, wallClock);
+        return chosen();
+    }
+
+    /**
+     * Decides the paths to some nodes, and leaves the others as they are.
+     *
+     * @param part has all hubs and all that are {@link #restless}
+     * @param actual has at least their entries
+     * @return whether that concerns more than their own entries: a pair has come to a relay or left it, or the way to a
+     *     relay is another one
+     */
+    public boolean decide(
+            Netmap netmap,
+            Netmap part,
+            Member self,
+            ActualNetwork actual,
+            Function<NodeId, Echo> echoes,
+            Instant wallClock) {
         moveAt = null;
-        Round round = new Round(netmap, self, actual, echoes, wallClock);
-        Map<NodeId, Path> paths = new LinkedHashMap<>();
-        for (Member other : netmap.agents()) {
+        Round round = new Round(netmap, part, self, actual, echoes, wallClock);
+        pause = round.pause;
+        restless = new HashSet<>();
+        boolean more = !round.alive.equals(alive);
+        for (Member other : part.agents()) {
             if (!other.id().equals(self.id())) {
+                round.pause = AT_REST;
                 Path path = round.path(other);
-                if (path != null) {
-                    paths.put(other.id(), path);
+                Path before = path == null ? chosen.remove(other.id()) : chosen.put(other.id(), path);
+                more |= !other.isPlain() ? !Objects.equals(before, path) : !Objects.equals(via(before), via(path));
+                if (round.pause.compareTo(AT_REST) < 0 || round.hasFallen(other.id())) {
+                    restless.add(other.id());
                 }
+                pause = Round.shorter(pause, round.pause);
             }
         }
-        pairs = round.known;
+        pairs.putAll(round.known);
         watched = round.watched;
         doubted = round.doubted;
         left = round.left;
-        pause = round.pause;
         hub = round.hub;
-        return paths;
+        alive = round.alive;
+        return more;
+    }
+
+    private static @Nullable NodeId via(@Nullable Path path) {
+        return path instanceof Path.Relayed relayed ? relayed.via() : null;
+    }
+
+    /** Returns the paths to all other nodes, as they were decided last. */
+    public Map<NodeId, Path> chosen() {
+        return Collections.unmodifiableMap(chosen);
+    }
+
+    /** Returns the nodes whose paths have to be decided again before the next look at rest. */
+    public Set<NodeId> restless() {
+        return restless;
+    }
+
+    /** Forgets a node that is no member any more. */
+    public void forget(NodeId node) {
+        pairs.remove(node);
+        chosen.remove(node);
     }
 
     /**
@@ -188,6 +245,7 @@ public final class Paths {
         Pair pair = pairs.get(other);
         if (pair != null && pair.direct) {
             pair.leftByOther = true;
+            restless.add(other);
         }
     }
 
@@ -236,7 +294,7 @@ public final class Paths {
         return byAge != 0 ? byAge > 0 : one.id().compareTo(other.id()) > 0;
     }
 
-    /** One decision for all pairs. */
+    /** One decision for all pairs, or for some. */
     private final class Round {
         private final Member self;
         private final ActualNetwork actual;
@@ -251,19 +309,29 @@ public final class Paths {
         private final Set<NodeId> watched = new TreeSet<>();
         private final Set<NodeId> doubted = new TreeSet<>();
         private final Set<NodeId> left = new TreeSet<>();
+        private final List<NodeId> alive;
         private final int size;
         private Duration pause = AT_REST;
 
-        Round(Netmap netmap, Member self, ActualNetwork actual, Function<NodeId, Echo> echoes, Instant now) {
+        Round(
+                Netmap netmap,
+                Netmap part,
+                Member self,
+                ActualNetwork actual,
+                Function<NodeId, Echo> echoes,
+                Instant now) {
             this.self = self;
             this.actual = actual;
             this.echoes = echoes;
             this.now = now;
-            relays = new Relays(netmap);
+            relays = new Relays(part);
             this.netmap = netmap;
             size = netmap.agents().size();
             isSpoke = netmap.isHubbed() && !self.isHub();
-            hear(netmap);
+            hear(part);
+            alive = relays.first(Integer.MAX_VALUE).stream()
+                    .filter(this::isAlive)
+                    .toList();
             hub = isSpoke ? relays.hubOf(self.id(), this::isAlive).orElse(null) : null;
             if (hub != null) {
                 watched.add(hub);
@@ -519,6 +587,12 @@ public final class Paths {
         private static boolean isIndependent(Member member) {
             NodeEndpoints.Reflexive reflexive = member.endpoints().reflexive();
             return reflexive == null || reflexive.independent();
+        }
+
+        /** Whether a pair has lost its direct path, and tries it again by the clock. */
+        boolean hasFallen(NodeId other) {
+            Pair pair = known.get(other);
+            return pair != null && pair.fell != null;
         }
 
         private boolean isRotating(Member other) {

@@ -43,4 +43,10 @@ public record ActualPlane(
     public static ActualPlane absent() {
         return new ActualPlane(false, false, 0, null, 0, Set.of(), Map.of(), Map.of());
     }
+
+    ActualPlane only(Set<PublicKey> keys) {
+        Map<PublicKey, ActualPeer> kept = new TreeMap<>(peers);
+        kept.keySet().retainAll(keys);
+        return new ActualPlane(exists, up, mtu, publicKey, listenPort, addresses, kept, routes);
+    }
 }

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +27,18 @@ final class Commands {
     /** The limit for the output of a program; enough for the dump of some 50,000 peers. */
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
+    /** A soft limit: near it Go collects more often, and gives memory back to the system. */
+    private static final String GO_MEMORY = "96MiB";
+
     private static final int MAX_ERROR_BYTES = 64 << 10;
     private static final byte[] NOTHING = new byte[0];
 
     /** The folders of system programs; they are searched even if the search path of a service leaves them out. */
     private static final List<String> SYSTEM_FOLDERS =
             List.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin");
+
+    /** Where programs were found; an agent asks for some at each look. */
+    private static final Map<String, Path> FOUND = new ConcurrentHashMap<>();
 
     private final List<String> prefix;
 
@@ -85,6 +92,10 @@ final class Commands {
         if (program.indexOf('/') >= 0) {
             return Files.isExecutable(Path.of(program)) ? Path.of(program) : null;
         }
+        Path known = FOUND.get(program);
+        if (known != null && Files.isExecutable(known)) {
+            return known;
+        }
         List<String> folders = new ArrayList<>();
         String searchPath = System.getenv("PATH");
         if (searchPath != null) {
@@ -94,6 +105,7 @@ final class Commands {
         for (String folder : folders) {
             Path candidate = Path.of(folder, program);
             if (!folder.isEmpty() && Files.isExecutable(candidate)) {
+                FOUND.put(program, candidate);
                 return candidate;
             }
         }
@@ -155,6 +167,8 @@ final class Commands {
         // With a log level wireguard-go keeps our pipes open, or stays in the foreground.
         environment.remove("LOG_LEVEL");
         environment.remove("WG_PROCESS_FOREGROUND");
+        // Go's collector lets the heap of wireguard-go grow to twice what a bulk transfer needs, unless it has a limit.
+        environment.putIfAbsent("GOMEMLIMIT", GO_MEMORY);
         // Some programs live for years, and a join token or a passphrase is none of their business.
         environment.keySet().removeIf(name -> name.startsWith("FABRIC_"));
         try {

@@ -136,10 +136,33 @@ final class IpLinks {
         }
     }
 
+    /** Sets addresses and the MTU by one program; returns false if one failed, which a call for each then tells. */
+    boolean set(String name, List<Change.LinkChange> settings) {
+        StringBuilder batch = new StringBuilder(256);
+        for (Change.LinkChange setting : settings) {
+            if (setting instanceof Change.AddAddress add) {
+                batch.append(addition(name, add.address()));
+            } else {
+                batch.append(mtu(name, ((Change.SetMtu) setting).mtu()));
+            }
+        }
+        return batch(batch.toString()).ok();
+    }
+
+    private static String addition(String name, Address address) {
+        return "addr replace " + address.toPrefix() + " dev " + name + (address.isV4() ? "\n" : " nodad\n");
+    }
+
+    private static String mtu(String name, int mtu) {
+        return "link set dev " + name + " mtu " + mtu + "\n";
+    }
+
+    private Commands.Output batch(String lines) {
+        return commands.run(List.of("ip", "-batch", "-"), lines.getBytes(StandardCharsets.US_ASCII));
+    }
+
     void addAddress(String name, Address address) {
-        Commands.Output output = address.isV4()
-                ? commands.run("ip", "addr", "replace", address.toPrefix().toString(), "dev", name)
-                : commands.run("ip", "addr", "replace", address.toPrefix().toString(), "dev", name, "nodad");
+        Commands.Output output = batch(addition(name, address));
         if (!address.isV4() && !output.ok() && output.error().contains("Permission denied")) {
             throw new TunnelException("cannot set address " + address + " on " + name
                     + ": IPv6 is switched off; set net.ipv6.conf.default.disable_ipv6=0");
@@ -156,9 +179,7 @@ final class IpLinks {
     }
 
     void setMtu(String name, int mtu) {
-        require(
-                commands.run("ip", "link", "set", "dev", name, "mtu", Integer.toString(mtu)),
-                "cannot set the MTU of " + name);
+        require(batch(mtu(name, mtu)), "cannot set the MTU of " + name);
     }
 
     Commands.Output setUp(String name) {
@@ -187,16 +208,14 @@ final class IpLinks {
         StringBuilder batch = new StringBuilder(64 * changes.size());
         changes.forEach(change ->
                 batch.append(command(change, names.get(change.plane()))).append('\n'));
-        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
-        if (commands.run(List.of("ip", "-batch", "-"), input).ok()) {
+        if (batch(batch.toString()).ok()) {
             return;
         }
         // The call stopped at a change that failed. One call for each change tells which one; a route that is gone
         // already is no error.
         for (Change.RouteChange change : changes) {
             String command = command(change, names.get(change.plane()));
-            byte[] line = (command + "\n").getBytes(StandardCharsets.US_ASCII);
-            Commands.Output output = commands.run(List.of("ip", "-batch", "-"), line);
+            Commands.Output output = batch(command + "\n");
             boolean gone = change instanceof Change.RemoveRoute
                     && (output.error().contains("No such process")
                             || output.error().contains("table does not exist"));

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A tunnel through the kernel's WireGuard, configured by {@code wg} of wireguard-tools 1.0 or newer. */
 public final class KernelTunnel extends LinkTunnel {
@@ -25,10 +26,10 @@ public final class KernelTunnel extends LinkTunnel {
     }
 
     @Override
-    DeviceState device(String name) {
+    DeviceState device(String name, @Nullable Set<PublicKey> only) {
         Commands.Output output = commands.run("wg", "show", name, "dump");
         IpLinks.require(output, "interface " + name + " is no WireGuard interface");
-        return WgText.parse(output.bytes());
+        return WgText.parse(output.bytes(), only);
     }
 
     @Override

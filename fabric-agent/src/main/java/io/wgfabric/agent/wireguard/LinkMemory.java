@@ -45,6 +45,18 @@ final class LinkMemory {
         return known.sights();
     }
 
+    /** Takes the result of a look that somebody else has made. */
+    void begin(Map<String, IpLinks.Sight> sights) {
+        seen = new Seen(sights, LinkWatch.DEAF, System.nanoTime());
+        looks = 1;
+    }
+
+    /** Returns the last result, however old it is. */
+    Map<String, IpLinks.Sight> last() {
+        Seen known = seen;
+        return known == null ? look() : known.sights();
+    }
+
     /** Forgets the last result after a change of one's own, of which the watch may hear later. */
     void forget() {
         seen = null;

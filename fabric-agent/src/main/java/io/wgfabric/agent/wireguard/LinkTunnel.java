@@ -40,6 +40,9 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
     private final Set<PublicKey> ownKeys;
     private @Nullable Kept kept;
 
+    /** Whether interfaces were there before this process, which an older agent may have made. */
+    private boolean found = true;
+
     /** The routing that was last put into force, and the mark of the watch before that. */
     private record Kept(Ways ways, long mark, long nanos) {}
 
@@ -56,8 +59,17 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
         this.ownKeys = new HashSet<>(ownKeys);
     }
 
-    /** Returns what WireGuard reports of an interface that exists. */
-    abstract DeviceState device(String name);
+    /**
+     * Returns what WireGuard reports of an interface that exists.
+     *
+     * @param only the keys of the peers that are wanted; null for all
+     */
+    abstract DeviceState device(String name, @Nullable Set<PublicKey> only);
+
+    /** Returns the key and the port of an interface that exists, without its peers. */
+    final DeviceState device(String name) {
+        return device(name, Set.of());
+    }
 
     /** Makes an interface that does not exist. */
     abstract void create(String name);
@@ -66,7 +78,8 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
     void requireCreatable(String name) {}
 
     final void requireCreatable() {
-        names.forEach(this::requireCreatable);
+        Set<String> there = memory.last().keySet();
+        names.stream().filter(name -> !there.contains(name)).forEach(this::requireCreatable);
     }
 
     /** Removes an interface that exists. */
@@ -89,19 +102,34 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
 
     @Override
     public final ActualNetwork read() {
-        Map<String, IpLinks.Sight> seen = memory.look();
-        String main = names.get(ActualNetwork.MAIN);
-        String spare = names.get(ActualNetwork.SPARE);
-        return new ActualNetwork(read(main, seen.get(main)), read(spare, seen.get(spare)));
+        return read(memory.look(), null);
     }
 
-    private ActualPlane read(String name, IpLinks.@Nullable Sight seen) {
+    @Override
+    public final ActualNetwork read(Set<PublicKey> peers) {
+        return read(memory.look(), peers);
+    }
+
+    /** Takes a look that was just made for the first one, and throws if an interface is somebody else's. */
+    final void begin(Map<String, IpLinks.Sight> seen) {
+        var unused = read(seen, Set.of());
+        memory.begin(seen);
+        found = !seen.isEmpty();
+    }
+
+    private ActualNetwork read(Map<String, IpLinks.Sight> seen, @Nullable Set<PublicKey> only) {
+        String main = names.get(ActualNetwork.MAIN);
+        String spare = names.get(ActualNetwork.SPARE);
+        return new ActualNetwork(read(main, seen.get(main), only), read(spare, seen.get(spare), only));
+    }
+
+    private ActualPlane read(String name, IpLinks.@Nullable Sight seen, @Nullable Set<PublicKey> only) {
         if (seen == null) {
             return ActualPlane.absent();
         }
         DeviceState device;
         try {
-            device = device(name);
+            device = device(name, only);
         } catch (TunnelException e) {
             // An interface of a process that was killed vanishes with it.
             memory.forget();
@@ -148,7 +176,10 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
         while (at < changes.size()) {
             Change change = changes.get(at);
             String name = names.get(change.plane());
-            if (change instanceof Change.LinkChange link) {
+            List<Change.LinkChange> settings = settings(changes, at);
+            if (settings.size() > 1 && links.set(name, settings)) {
+                at += settings.size();
+            } else if (change instanceof Change.LinkChange link) {
                 link.accept(steps);
                 at++;
             } else if (change instanceof Change.PeerChange) {
@@ -161,6 +192,16 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
                 at += group.size();
             }
         }
+    }
+
+    /** Returns the addresses and the MTU of one interface that follow each other from the start on. */
+    private static List<Change.LinkChange> settings(List<Change> changes, int start) {
+        int plane = changes.get(start).plane();
+        return changes.subList(start, changes.size()).stream()
+                .takeWhile(change -> change.plane() == plane
+                        && (change instanceof Change.AddAddress || change instanceof Change.SetMtu))
+                .map(Change.LinkChange.class::cast)
+                .toList();
     }
 
     /** Returns the changes of one kind that follow each other from the start on; of peers, those of one plane. */
@@ -203,7 +244,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
         }
         // If it fails, it is tried again soon, and not with each look.
         kept = new Kept(ways, mark, now - limit + UNHEARD_NANOS);
-        if (rules.set(ways)) {
+        if (rules.set(ways) && found) {
             links.clearMainTable(names);
         }
         kept = new Kept(ways, mark, now);
@@ -223,7 +264,7 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
     public final void tearDown() {
         memory.forget();
         for (String name : List.of(names.get(ActualNetwork.SPARE), names.get(ActualNetwork.MAIN))) {
-            if (read(name, links.look(List.of(name)).get(name)).exists()) {
+            if (read(name, links.look(List.of(name)).get(name), Set.of()).exists()) {
                 delete(name);
             } else {
                 forget(name);

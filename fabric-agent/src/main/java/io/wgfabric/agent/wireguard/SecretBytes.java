@@ -16,7 +16,11 @@ final class SecretBytes {
         this.limit = limit;
     }
 
-    synchronized void append(byte[] chunk, int count) {
+    void append(byte[] chunk, int count) {
+        append(chunk, 0, count);
+    }
+
+    synchronized void append(byte[] chunk, int from, int count) {
         if (full || count > limit - length) {
             full = true;
             return;
@@ -26,7 +30,7 @@ final class SecretBytes {
             Arrays.fill(bytes, (byte) 0);
             bytes = larger;
         }
-        System.arraycopy(chunk, 0, bytes, length, count);
+        System.arraycopy(chunk, from, bytes, length, count);
         length += count;
     }
 

@@ -1,6 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
+import io.wgfabric.api.PublicKey;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The WireGuard interfaces of this node, in the kernel or in a process of their own. They live on when this process
@@ -20,6 +22,11 @@ public interface Tunnel {
      * @throws TunnelException if the system does not answer, or an interface of our name is someone else's
      */
     ActualNetwork read();
+
+    /** Reads as {@link #read()} does, but only the peers with these keys, which may cost less. */
+    default ActualNetwork read(Set<PublicKey> peers) {
+        return read().only(peers);
+    }
 
     /**
      * Carries out the changes in their order; peers of one plane that follow each other go in one transaction.
@@ -59,7 +66,7 @@ public interface Tunnel {
 
     /**
      * Returns which WireGuard this is, for people: {@code kernel} or the name of a program, and its version if it
-     * tells.
+     * tells. Any thread may ask.
      */
     String backend();
 }

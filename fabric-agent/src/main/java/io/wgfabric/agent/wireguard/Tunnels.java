@@ -1,10 +1,12 @@
 package io.wgfabric.agent.wireguard;
 
 import io.wgfabric.api.PublicKey;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -12,6 +14,14 @@ import java.util.TreeSet;
 public final class Tunnels {
     private static final Path TUN = Path.of("/dev/net/tun");
     private static final Path MODULE = Path.of("/sys/module/wireguard");
+
+    private static final Path ADDRESSES_6 = Path.of("/proc/net/if_inet6");
+
+    /**
+     * The program that a host with IPv6 prefers, if it is installed. Newer versions of wireguard-go are faster, but send to
+     * a wrong IPv6 address once they have sent to one of IPv4 (its pull request 135).
+     */
+    public static final String FOR_IPV6 = "wireguard-go-2022";
 
     private Tunnels() {}
 
@@ -47,28 +57,43 @@ public final class Tunnels {
      * @param kernel whether the kernel does WireGuard, as far as this process may find out
      * @param implementation the program that does it otherwise
      * @param userspace whether that program is there
+     * @param version that program's version, such as {@code v0.0.20230223}; empty if it tells none
      * @param tun whether the device is there that such a program needs
+     * @param ipv6 whether this host has an address of IPv6 below the fabric
      */
     public record Means(
-            boolean ip, boolean wg, boolean kernel, String implementation, boolean userspace, boolean tun) {}
+            boolean ip,
+            boolean wg,
+            boolean kernel,
+            String implementation,
+            boolean userspace,
+            String version,
+            boolean tun,
+            boolean ipv6) {}
 
     /**
      * Finds out what this system has for a tunnel, for a node with this interface or one that might have it. Blocking,
      * as {@link Tunnel}.
      */
     public static Means means(String interfaceName) {
-        return means(interfaceName, implementation());
+        return means(interfaceName, implementation(interfaceName));
     }
 
     static Means means(String interfaceName, String implementation) {
         boolean ip = Commands.locate("ip") != null;
+        boolean userspace = Commands.locate(implementation) != null;
         return new Means(
                 ip,
                 Commands.locate("wg") != null,
                 ip && hasKernel(InterfaceNames.of(interfaceName), new IpLinks(new Commands(List.of()))),
                 implementation,
-                Commands.locate(implementation) != null,
-                Files.exists(TUN));
+                userspace,
+                userspace
+                        ? UserspaceTunnel.version(new Commands(List.of()), implementation)
+                                .strip()
+                        : "",
+                Files.exists(TUN),
+                hasIpv6(interfaceName));
     }
 
     private static boolean hasKernel(InterfaceNames names, IpLinks links) {
@@ -101,12 +126,36 @@ public final class Tunnels {
 
     /** @param commandPrefix put before each program that is run, such as {@code ip netns exec NAME} */
     public static Tunnel open(String interfaceName, Set<PublicKey> ownKeys, List<String> commandPrefix) {
-        return open(interfaceName, ownKeys, commandPrefix, implementation());
+        return open(interfaceName, ownKeys, commandPrefix, implementation(interfaceName));
     }
 
-    private static String implementation() {
+    private static String implementation(String interfaceName) {
         String named = System.getenv(UserspaceTunnel.IMPLEMENTATION_VARIABLE);
-        return named == null || named.isBlank() ? UserspaceTunnel.DEFAULT_IMPLEMENTATION : named;
+        if (named != null && !named.isBlank()) {
+            return named;
+        }
+        return hasIpv6(interfaceName) && Commands.locate(FOR_IPV6) != null
+                ? FOR_IPV6
+                : UserspaceTunnel.DEFAULT_IMPLEMENTATION;
+    }
+
+    private static boolean hasIpv6(String interfaceName) {
+        try {
+            return hasIpv6(Files.readAllLines(ADDRESSES_6), allInterfaces(interfaceName));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Whether other nodes may be reached over IPv6.
+     *
+     * @param addresses the lines of {@code /proc/net/if_inet6}: address, index, length, scope, flags, interface
+     */
+    static boolean hasIpv6(List<String> addresses, Set<String> own) {
+        return addresses.stream()
+                .map(line -> line.strip().split(" +", -1))
+                .anyMatch(fields -> fields.length == 6 && fields[3].equals("00") && !own.contains(fields[5]));
     }
 
     static Tunnel open(
@@ -117,15 +166,16 @@ public final class Tunnels {
             throw new TunnelException("'ip' is not installed: install the package iproute2");
         }
         IpLinks links = new IpLinks(commands);
-        Tunnel tunnel;
-        if (choosesKernel(names, links)) {
+        Map<String, IpLinks.Sight> seen = links.look(List.of(names.main(), names.spare()));
+        LinkTunnel tunnel;
+        if (choosesKernel(names, links, seen.keySet())) {
             requireTool();
             tunnel = new KernelTunnel(names, ownKeys, commands, links);
         } else {
             requireUserspace(implementation);
             tunnel = new UserspaceTunnel(names, ownKeys, commands, links, implementation);
         }
-        tunnel.read();
+        tunnel.begin(seen);
         return tunnel;
     }
 
@@ -133,10 +183,10 @@ public final class Tunnels {
      * Whether to use the kernel's WireGuard. Interfaces that exist stay what they are; only for new ones the system is
      * tried.
      */
-    private static boolean choosesKernel(InterfaceNames names, IpLinks links) {
+    private static boolean choosesKernel(InterfaceNames names, IpLinks links, Set<String> there) {
         boolean kernel = canMakeKernelLink(names, links);
         for (String name : List.of(names.main(), names.spare())) {
-            if (links.find(name) != null) {
+            if (there.contains(name)) {
                 return links.isKernelWireGuard(name);
             }
         }
@@ -150,7 +200,7 @@ public final class Tunnels {
     private static boolean canMakeKernelLink(InterfaceNames names, IpLinks links) {
         String probe = String.format(Locale.ROOT, "wgp%08x", names.main().hashCode());
         Commands.Output output = links.addWireGuard(probe);
-        if (output.ok() || links.isKernelWireGuard(probe)) {
+        if (output.ok() || (output.error().contains("File exists") && links.isKernelWireGuard(probe))) {
             links.delete(probe);
             return true;
         }

@@ -4,14 +4,17 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class UapiText implements Change.PeerVisitor {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] PRIVATE_KEY = ascii("private_key=");
+    private static final byte[] PEER = "\npublic_key=".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] PRESHARED_KEY = ascii("\npreshared_key=");
 
     private static final String ERRNO = "errno=";
@@ -198,6 +202,30 @@ final class UapiText implements Change.PeerVisitor {
         } finally {
             Arrays.fill(secret, (byte) 0);
         }
+    }
+
+    /** Returns an answer without the peers that have other keys, and overwrites the whole one. */
+    static byte[] only(byte[] answer, Set<PublicKey> keys) {
+        Set<ByteBuffer> wanted = new HashSet<>();
+        keys.forEach(
+                key -> wanted.add(ByteBuffer.wrap(HEX.formatHex(key.bytes()).getBytes(StandardCharsets.US_ASCII))));
+        SecretBytes kept = new SecretBytes(answer.length);
+        int digits = 2 * PublicKey.BYTES;
+        int from = 0;
+        boolean keeps = true;
+        for (int at = 0; at + PEER.length + digits < answer.length; at++) {
+            if (answer[at] == '\n'
+                    && answer[at + 2] == PEER[2]
+                    && Arrays.equals(answer, at, at + PEER.length, PEER, 0, PEER.length)) {
+                kept.append(answer, from, keeps ? at - from : 0);
+                from = at;
+                keeps = wanted.contains(ByteBuffer.wrap(answer, at + PEER.length, digits));
+                at += PEER.length + digits - 1;
+            }
+        }
+        kept.append(answer, from, keeps ? answer.length - from : 1);
+        Arrays.fill(answer, (byte) 0);
+        return Objects.requireNonNull(kept.take());
     }
 
     /**

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A tunnel through {@code wireguard-go} or another program that speaks its protocol, one process for each interface.
@@ -44,11 +45,12 @@ public final class UserspaceTunnel extends LinkTunnel {
     /** The time that a process has to end. */
     private static final Duration END_WAIT = Duration.ofSeconds(5);
 
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Commands commands;
     private final IpLinks links;
     private final String implementation;
+    private final String main;
 
     /**
      * The last private key of each interface: to compute the public key again costs more than all else in looking at
@@ -62,6 +64,7 @@ public final class UserspaceTunnel extends LinkTunnel {
         this.commands = commands;
         this.links = links;
         this.implementation = implementation;
+        main = names.main();
     }
 
     private static Path path(String name) {
@@ -73,13 +76,13 @@ public final class UserspaceTunnel extends LinkTunnel {
     }
 
     @Override
-    DeviceState device(String name) {
+    DeviceState device(String name, @Nullable Set<PublicKey> only) {
         byte[] answer = served(name);
         if (UapiText.errno(answer) != 0) {
             throw new TunnelException("the WireGuard process of " + name + " does not tell its configuration (errno "
                     + UapiText.errno(answer) + ")");
         }
-        return UapiText.parse(answer, secret -> publicKey(name, secret));
+        return UapiText.parse(only == null ? answer : UapiText.only(answer, only), secret -> publicKey(name, secret));
     }
 
     private PublicKey publicKey(String name, byte[] secret) {
@@ -118,9 +121,7 @@ public final class UserspaceTunnel extends LinkTunnel {
 
     @Override
     void requireCreatable(String name) {
-        if (links.find(name) == null) {
-            requireFree(name);
-        }
+        requireFree(name);
     }
 
     @Override
@@ -131,7 +132,17 @@ public final class UserspaceTunnel extends LinkTunnel {
         if (!output.ok()) {
             throw new TunnelException(implementation + " cannot make interface " + name + ": " + output.reason());
         }
+        try {
+            Files.writeString(versionFile(name), version(commands, implementation));
+        } catch (IOException e) {
+            // The version is only for people to look at.
+        }
         awaitAnswer(name);
+    }
+
+    /** The file with the version of the process that serves an interface, which outlives upgrades of its program. */
+    private static Path versionFile(String name) {
+        return SOCKETS.resolve(name + ".version");
     }
 
     /**
@@ -175,6 +186,7 @@ public final class UserspaceTunnel extends LinkTunnel {
     private static void removeStaleSocket(String name) {
         try {
             Files.deleteIfExists(path(name));
+            Files.deleteIfExists(versionFile(name));
         } catch (IOException e) {
             throw new TunnelException("cannot remove the stale socket " + path(name) + ": " + e.getMessage(), e);
         }
@@ -190,7 +202,7 @@ public final class UserspaceTunnel extends LinkTunnel {
     @Override
     void forget(String name) {
         keys.remove(name);
-        if (Files.exists(path(name)) && !socket(name).isServed()) {
+        if (!socket(name).isServed()) {
             removeStaleSocket(name);
         }
     }
@@ -250,15 +262,19 @@ public final class UserspaceTunnel extends LinkTunnel {
 
     @Override
     public String backend() {
-        return implementation + version();
+        try {
+            return implementation + Files.readString(versionFile(main));
+        } catch (IOException e) {
+            return implementation;
+        }
     }
 
     /**
      * Returns the version, but only of the program that is known to tell it: another one might take the option for the
      * name of an interface.
      */
-    private String version() {
-        if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)) {
+    static String version(Commands commands, String implementation) {
+        if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION) && !implementation.equals(Tunnels.FOR_IPV6)) {
             return "";
         }
         String said = commands.run(implementation, "--version").text();

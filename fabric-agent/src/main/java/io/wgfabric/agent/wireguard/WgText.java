@@ -71,6 +71,11 @@ final class WgText {
      * overwritten before the rest becomes text.
      */
     static DeviceState parse(byte[] dump) {
+        return parse(dump, null);
+    }
+
+    /** @param only the keys of the peers that are wanted; null for all */
+    static DeviceState parse(byte[] dump, @Nullable Set<PublicKey> only) {
         int secret = 0;
         while (secret < dump.length && dump[secret] != '\t') {
             dump[secret++] = ' ';
@@ -82,7 +87,12 @@ final class WgText {
         }
         String[] own = lines.get(0).split("\t", -1);
         Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        Set<String> wanted =
+                only == null ? null : only.stream().map(PublicKey::toString).collect(Collectors.toSet());
         for (String line : lines.subList(1, lines.size())) {
+            if (wanted != null && !wanted.contains(line.substring(0, Math.max(0, line.indexOf('\t'))))) {
+                continue;
+            }
             String[] columns = line.split("\t", -1);
             if (columns.length < PEER_COLUMNS) {
                 throw new TunnelException("'wg show dump' wrote what is not understood");

@@ -157,6 +157,34 @@ class PathsTest {
         }
     }
 
+    @Test
+    void aDecisionForSomePairsLeavesTheOthersAndSaysWhenARelayIsConcerned() {
+        End end = new End(left);
+        end.hubsAnswer();
+        Path relayed = end.to(right);
+        Member later = member(6, Role.PEER, "192.0.2.6", null);
+        Member hidden = member(7, Role.PEER, "10.2.0.7", nat("198.51.100.7:7007", true));
+        Netmap all = new Netmap(
+                ClusterId.of(1),
+                1,
+                new Revision(6),
+                1420,
+                List.of(),
+                List.of(hubA, hubB, open, left, right, later, hidden));
+        ActualNetwork actual = new ActualNetwork(
+                new ActualPlane(true, true, 1420, key(99), 51820, Set.of(), end.peers, Map.of()), ActualPlane.absent());
+        Predicate<Member> concernsMore = one -> end.paths.decide(
+                all, all.only(each -> each.isHub() || each.equals(one)), left, actual, node -> Echo.NONE, now);
+
+        assertEquals(Set.of(right.id()), end.paths.restless());
+        assertFalse(concernsMore.test(later));
+        assertEquals(relayed, end.paths.chosen().get(right.id()));
+        assertTrue(concernsMore.test(hidden), "a relay carries it");
+        assertFalse(concernsMore.test(hidden), "as before");
+        pass(Duration.ofMinutes(4));
+        assertTrue(concernsMore.test(later), "the relays have died");
+    }
+
     private void pass(Duration time) {
         now = now.plus(time);
     }

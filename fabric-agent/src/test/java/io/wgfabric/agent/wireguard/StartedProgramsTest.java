@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.wireguard.Lab.Node;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +79,37 @@ class StartedProgramsTest {
         assertEquals(
                 ONE,
                 startedBy(node, () -> assertEquals(1, node.reconcile().changes().size())));
+    }
+
+    @Test
+    void aNewInterfaceWithItsAddressesRoutesAndRulesTakesThirteenPrograms() throws IOException {
+        Node node = watched();
+        lab.add("b");
+
+        List<String> started = startedBy(node, node::reconcile);
+
+        assertTrue(started.size() <= 13, started.toString());
+    }
+
+    @Test
+    void somePeersAreReadAsAllAre() {
+        Node node = lab.add("a");
+        List.of("b", "c", "d").forEach(lab::add);
+        node.reconcile();
+        ActualNetwork all = node.tunnel().read();
+        assertEquals(3, all.main().peers().size());
+
+        for (PublicKey key : all.main().peers().keySet()) {
+            ActualPlane one = node.tunnel().read(Set.of(key)).main();
+
+            assertEquals(Set.of(key), one.peers().keySet());
+            assertEquals(all.main().publicKey(), one.publicKey());
+            assertEquals(
+                    all.only(Set.of(key)).main().peers().values().stream()
+                            .map(ActualPeer::allowedIps)
+                            .toList(),
+                    one.peers().values().stream().map(ActualPeer::allowedIps).toList());
+        }
     }
 
     @Test

@@ -51,7 +51,7 @@ class UserspaceTunnelTest {
         assertEquals(0, b.lostOf(20, a.v6));
         assertInstanceOf(UserspaceTunnel.class, a.tunnel());
         assertTrue(
-                a.tunnel().backend().matches("wireguard-go v[0-9.]+"),
+                a.tunnel().backend().matches("wireguard-go(-2022)? v[0-9.]+"),
                 a.tunnel().backend());
     }
 

@@ -83,6 +83,11 @@ public final class Records {
 
     private Records() {}
 
+    /** Finds out how a type is written, which its first use would have to wait for. */
+    public static void prepare(Class<?> type) {
+        var unused = Form.of(type);
+    }
+
     /** @throws JacksonException if it is not the JSON of such a value */
     public static <T> T read(byte[] json, Class<T> type) {
         Form form = Form.of(type);

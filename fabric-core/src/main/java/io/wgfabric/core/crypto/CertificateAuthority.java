@@ -10,7 +10,6 @@ import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
@@ -28,7 +27,6 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
@@ -49,6 +47,8 @@ public final class CertificateAuthority {
     public static final Duration NODE_LIFE = Duration.ofDays(7);
 
     private static final String CONFIG_SIGNER = "config-signer";
+
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final X509Certificate certificate;
     private final PrivateKey key;
@@ -125,6 +125,11 @@ public final class CertificateAuthority {
      * @param subject the node's key; a request's is {@link #subjectOf}
      */
     public X509Certificate issueNode(PublicKey subject, NodeIdentity identity, Instant now) {
+        return Certificates.decode(issueEncoded(subject, identity, now));
+    }
+
+    /** Issues that certificate in DER, for whoever only sends it on: to read it takes longer than to sign it. */
+    public Bytes issueEncoded(PublicKey subject, NodeIdentity identity, Instant now) {
         X509v3CertificateBuilder builder = leaf(identity.node().text(), identity.cluster(), subject, now, nodeLife);
         try {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
@@ -137,7 +142,7 @@ public final class CertificateAuthority {
         } catch (CertIOException e) {
             throw new CryptoException("the node's certificate cannot be made", e);
         }
-        return sign(builder, key);
+        return signed(builder, key);
     }
 
     /**
@@ -241,18 +246,22 @@ public final class CertificateAuthority {
     }
 
     private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
+        return Certificates.decode(signed(builder, key));
+    }
+
+    private static Bytes signed(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
-            return new JcaX509CertificateConverter()
-                    .getCertificate(builder.build(new JcaContentSignerBuilder(Signatures.ECDSA)
+            return Bytes.of(builder.build(new JcaContentSignerBuilder(Signatures.ECDSA)
                             .setProvider(Signatures.provider(Signatures.ECDSA))
-                            .build(key)));
-        } catch (OperatorCreationException | CertificateException e) {
+                            .build(key))
+                    .getEncoded());
+        } catch (OperatorCreationException | IOException e) {
             throw new CryptoException("the certificate cannot be signed", e);
         }
     }
 
     /** Returns 128 random bits: RFC 5280 section 4.1.2.2 wants it positive and unique. */
     private static BigInteger serial() {
-        return new BigInteger(127, new SecureRandom()).add(BigInteger.ONE);
+        return new BigInteger(127, RANDOM).add(BigInteger.ONE);
     }
 }

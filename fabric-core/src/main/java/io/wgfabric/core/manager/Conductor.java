@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * leader goes on where the old one died. Confined to the thread that ticks.
  */
 public final class Conductor {
-    /** The time between two ticks. */
+    /** The time between two ticks while something is under way. */
     public static final Duration TICK = Duration.ofMillis(200);
 
     /**
@@ -133,6 +133,14 @@ public final class Conductor {
         this.log = log;
         this.presence = presence;
         this.clock = clock;
+    }
+
+    /** Whether packets wait for what heartbeats say: in a rotation, and where a standby or a gateway may take over. */
+    public static boolean isUrgent(FabricView view) {
+        return view.nodes().stream()
+                .anyMatch(node -> node.rotation() != null
+                        || node.isGateway()
+                        || !node.routes().approved().isEmpty());
     }
 
     /** Does what is missing now; never blocks on the network. */

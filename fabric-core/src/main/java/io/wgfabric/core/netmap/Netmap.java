@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -300,6 +301,11 @@ public record Netmap(
             return role == Role.DEVICE;
         }
 
+        /** Whether other nodes need only an entry for it: no route, no rule, no second plane and no other entry. */
+        public boolean isPlain() {
+            return role == Role.PEER && !isHub() && routes == null && rotation == null;
+        }
+
         /** Whether devices connect to it, as {@link Node#isGateway()} has it. */
         public boolean isGateway() {
             return id.equals(gateway) && isHub();
@@ -457,14 +463,22 @@ public record Netmap(
     }
 
     public Optional<Member> member(NodeId id) {
-        return members.stream().filter(member -> member.id().equals(id)).findFirst();
+        for (Member member : members) {
+            if (member.id().equals(id)) {
+                return Optional.of(member);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns this configuration with some of its members, for work that concerns no others. */
+    public Netmap only(Predicate<Member> kept) {
+        return with(revision, members.stream().filter(kept).toList());
     }
 
     /** Returns {@code HOST:PORT} of every manager's REST interface. */
     public List<String> managerApis() {
-        return members.stream()
-                .flatMap(m -> Optional.ofNullable(m.api()).stream())
-                .toList();
+        return members.stream().map(Member::api).filter(Objects::nonNull).toList();
     }
 
     /**

@@ -14,10 +14,11 @@ import java.time.InstantSource;
 import java.util.Date;
 import java.util.List;
 import java.util.function.Supplier;
-import org.jose4j.jwa.AlgorithmConstraints;
-import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
 import org.jose4j.jws.AlgorithmIdentifiers;
+import org.jose4j.jws.EdDsaAlgorithm;
 import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jws.JsonWebSignatureAlgorithm;
+import org.jose4j.lang.InvalidAlgorithmException;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
@@ -160,9 +161,8 @@ public final class NetmapVerifier {
             throw new CryptoException("the configuration is larger than " + MAX_LENGTH + " characters");
         }
         try {
-            JsonWebSignature jws = new JsonWebSignature();
+            JsonWebSignature jws = new EdDsaOnly();
             jws.setProviderContext(Signatures.jose(compact.length()));
-            jws.setAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, AlgorithmIdentifiers.EDDSA));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
                 throw new CryptoException("this is not a configuration");
@@ -194,6 +194,17 @@ public final class NetmapVerifier {
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {
             // The library takes the types of the header's values for granted.
             throw new CryptoException("the configuration cannot be verified", e);
+        }
+    }
+
+    /** A JWS of one algorithm. To find it by its name, the library would first set up all that it has. */
+    private static final class EdDsaOnly extends JsonWebSignature {
+        @Override
+        public JsonWebSignatureAlgorithm getAlgorithm() throws InvalidAlgorithmException {
+            if (!AlgorithmIdentifiers.EDDSA.equals(getAlgorithmHeaderValue())) {
+                throw new InvalidAlgorithmException("a configuration is signed by EdDSA");
+            }
+            return new EdDsaAlgorithm();
         }
     }
 

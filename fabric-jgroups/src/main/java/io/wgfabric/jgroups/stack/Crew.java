@@ -8,7 +8,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member's threads, all daemons and named after it: {@code snapshot} writes snapshots; {@code timer} ends and repeats
@@ -22,6 +24,10 @@ final class Crew {
     private final ExecutorService snapshots;
     private final ScheduledExecutorService timer;
     private final CopyOnWriteArrayList<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    private final AtomicBoolean armed = new AtomicBoolean();
+    private volatile @Nullable Runnable tick;
+    private volatile long tickMillis;
 
     Crew(String self) {
         this.self = self;
@@ -54,19 +60,31 @@ final class Crew {
         }
     }
 
-    /** Repeats a task until this is closed; the task returns the milliseconds until its next run. */
-    void repeat(long millis, LongSupplier duty) {
-        try {
-            var unused = timer.schedule(
-                    () -> {
-                        long[] next = {millis};
-                        guarded(() -> next[0] = duty.getAsLong());
-                        repeat(next[0], duty);
-                    },
-                    millis,
-                    TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.log(System.Logger.Level.DEBUG, "{0} is closed", self);
+    /**
+     * Repeats a task as long as it returns true, and again after each {@link #arm}. So a member at rest has no timer.
+     */
+    void repeat(long millis, BooleanSupplier duty) {
+        tickMillis = millis;
+        tick = () -> {
+            armed.set(false);
+            boolean[] more = {true};
+            guarded(() -> more[0] = duty.getAsBoolean());
+            if (more[0]) {
+                arm();
+            }
+        };
+        arm();
+    }
+
+    /** Has the repeated task run soon, since there is something to wait for. */
+    void arm() {
+        Runnable task = tick;
+        if (task != null && !armed.get() && armed.compareAndSet(false, true)) {
+            try {
+                var unused = timer.schedule(task, tickMillis, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException e) {
+                LOG.log(System.Logger.Level.DEBUG, "{0} is closed", self);
+            }
         }
     }
 
@@ -86,7 +104,9 @@ final class Crew {
         listeners.add(listener);
     }
 
+    /** Tells the listeners of a change. The repeated task looks at it too, since the leader may be gone. */
     void tellListeners() {
+        arm();
         for (Runnable listener : listeners) {
             answer(() -> guarded(listener));
         }

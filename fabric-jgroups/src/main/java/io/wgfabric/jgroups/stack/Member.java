@@ -42,8 +42,6 @@ public final class Member implements Connections.Receiver {
     private static final System.Logger LOG = System.getLogger(Member.class.getName());
     private static final long TIMER_MILLIS = 10;
 
-    /** The pause between two ticks while nobody waits for anything: a member at rest wakes up rarely. */
-    private static final long REST_MILLIS = 100;
     /** The time that a founder waits for an answer of members that may have a cluster. */
     private static final long FOUNDER_MILLIS = 3000;
     /** The time that JGroups waits for connections. Without it this member would begin in a view of its own. */
@@ -171,10 +169,11 @@ public final class Member implements Connections.Receiver {
         crew.repeat(TIMER_MILLIS, this::tick);
     }
 
-    private long tick() {
+    /** Returns whether something is left to wait for. */
+    private boolean tick() {
         requests.tick();
         tellConnected();
-        return requests.isWaiting() || untold ? TIMER_MILLIS : REST_MILLIS;
+        return requests.isWaiting() || untold;
     }
 
     private void open(Replica target) throws IOException {
@@ -385,7 +384,12 @@ public final class Member implements Connections.Receiver {
             return CompletableFuture.failedFuture(new LogException(
                     Outcome.NOT_APPLIED, "a command of " + command.length + " bytes; at most " + Log.MAX_COMMAND));
         }
-        return requests.append(command, timeout);
+        return timed(requests.append(command, timeout));
+    }
+
+    private <T> CompletableFuture<T> timed(CompletableFuture<T> request) {
+        crew.arm();
+        return request;
     }
 
     /** Sets the meter that is told how long the disk takes, before the start or after it. */
@@ -405,15 +409,15 @@ public final class Member implements Connections.Receiver {
     }
 
     public CompletableFuture<Void> barrier(Duration timeout) {
-        return requests.ask(Question.Kind.READ, "", timeout);
+        return timed(requests.ask(Question.Kind.READ, "", timeout));
     }
 
     public CompletableFuture<Void> addVoter(String id, Duration timeout) {
-        return requests.ask(Question.Kind.ADD_VOTER, id, timeout);
+        return timed(requests.ask(Question.Kind.ADD_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> removeVoter(String id, Duration timeout) {
-        return requests.ask(Question.Kind.REMOVE_VOTER, id, timeout);
+        return timed(requests.ask(Question.Kind.REMOVE_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> snapshot() {

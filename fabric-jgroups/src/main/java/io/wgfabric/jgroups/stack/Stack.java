@@ -28,7 +28,7 @@ final class Stack {
         JChannel channel = new JChannel(
                 transport,
                 new Directory(self, connected),
-                new MERGE3().setMinInterval(500).setMaxInterval(2000),
+                new MERGE3().setMinInterval(1000).setMaxInterval(4000),
                 new FD_ALL3().setTimeout(6000).setInterval(1500),
                 new VERIFY_SUSPECT2().setTimeout(1000),
                 new NAKACK2().useMcastXmit(false),

@@ -36,8 +36,11 @@ final class AgentOptions {
         if (metrics != null) {
             agent.tellMetrics(metrics);
         }
+        Runnable endCommands = CommandServer.start(
+                store.folder(), command -> command instanceof PeerCommand.Status status && status.of(store));
         Thread stop = new Thread(
                 () -> {
+                    endCommands.run();
                     agent.close();
                     if (farewell) {
                         leave(store);

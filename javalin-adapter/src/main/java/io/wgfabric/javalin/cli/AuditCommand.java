@@ -27,7 +27,6 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
         name = "audit",
         description = "Who did what, when, and with what outcome: the newest entries of the audit chain.",
-        subcommands = AuditCommand.Export.class,
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric audit --limit 20",
@@ -38,6 +37,7 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric audit export audit.jsonl",
             "  fabric audit --verify --file audit.jsonl"
         })
+@Subcommands(AuditCommand.Export.class)
 final class AuditCommand extends Inquiry {
     private static final long PAUSE_MILLIS = 1_000;
 

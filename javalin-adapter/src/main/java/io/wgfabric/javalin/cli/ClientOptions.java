@@ -42,16 +42,29 @@ final class ClientOptions {
             description = "The data folder of a manager on this machine (env FABRIC_DATA, else " + DEFAULT_DATA + ").")
     private @Nullable Path data;
 
+    /** The client of the manager in whose process this command runs; null in a process of its own. */
+    private @Nullable ControlClient lent;
+
+    /** Asks with this client, whatever the environment of this process says. */
+    void use(ControlClient client) {
+        lent = client;
+    }
+
     private ControlClient client() throws IOException {
+        if (lent != null) {
+            return lent;
+        }
         Path file = operatorFile();
         return file == null ? Access.folder(folder()) : Access.operator(file);
     }
 
-    /**
-     * Returns the operator's file to use, or null if the data folder has what is needed. The command line wins over the
-     * environment, and the environment over the chosen context.
-     */
+    /** Returns the operator's file to use, or null if the data folder has what is needed. */
     @Nullable Path operatorFile() throws IOException {
+        return lent == null ? operatorFile(context, data) : null;
+    }
+
+    /** Finds the operator's file. The command line wins over the environment, and that over the chosen context. */
+    static @Nullable Path operatorFile(@Nullable String context, @Nullable Path data) throws IOException {
         Contexts contexts = Contexts.ofUser();
         if (context != null) {
             return contexts.named(context);

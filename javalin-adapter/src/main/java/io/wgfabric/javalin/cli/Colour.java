@@ -35,10 +35,6 @@ enum Colour {
     }
 
     /** Returns whether colours are wanted in what is printed. */
-    static boolean isOn() {
-        return isOn(Terminal.out(), System.getenv("NO_COLOR"), System.getenv("TERM"));
-    }
-
     static boolean isOn(boolean terminal, @Nullable String noColour, @Nullable String kind) {
         boolean unwanted = noColour != null && !noColour.isEmpty();
         return terminal && !unwanted && !"dumb".equals(kind);

@@ -5,6 +5,6 @@ package io.wgfabric.javalin.cli;
  */
 public interface CommandProvider {
 
-    /** Returns an object with picocli's {@code @Command}, which has the subcommand's name. */
-    Object command();
+    /** Returns a class with picocli's {@code @Command}, which has the subcommand's name. */
+    Class<?> command();
 }

@@ -49,7 +49,7 @@ final class CompletionCommand implements Callable<Integer> {
             throw new IllegalStateException("picocli fills this in");
         }
         PrintWriter out = spec.commandLine().getOut();
-        out.print(AutoComplete.bash("fabric", spec.root().commandLine()));
+        out.print(NodeNames.askedFor(AutoComplete.bash("fabric", FabricCommand.commandLine())));
         out.flush();
         return 0;
     }

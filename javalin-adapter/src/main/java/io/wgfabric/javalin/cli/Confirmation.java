@@ -1,10 +1,7 @@
 package io.wgfabric.javalin.cli;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +27,8 @@ final class Confirmation {
 
     /** @throws IOException if somebody was asked, and did not say yes */
     void require(String question) throws IOException {
-        if (yes || !Terminal.canAsk()) {
+        Terminal terminal = Terminal.current();
+        if (yes || !terminal.canAsk()) {
             return;
         }
         if (spec == null) {
@@ -39,9 +37,7 @@ final class Confirmation {
         PrintWriter err = spec.commandLine().getErr();
         err.print(question + " [y/N] ");
         err.flush();
-        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        String line = in.readLine();
-        String answer = line == null ? "" : line.strip().toLowerCase(Locale.ROOT);
+        String answer = terminal.readLine().strip().toLowerCase(Locale.ROOT);
         if (!answer.equals("y") && !answer.equals("yes")) {
             throw new IOException("nothing was changed");
         }

@@ -22,18 +22,18 @@ import tools.jackson.databind.node.ObjectNode;
         name = "context",
         description = "Keep the operator's files of several clusters by name, and choose which one commands are about"
                 + " where none is named. They are in $FABRIC_HOME, or in ~/.config/fabric.",
-        subcommands = {
-            ContextCommand.ListContexts.class,
-            ContextCommand.Use.class,
-            ContextCommand.Add.class,
-            ContextCommand.Remove.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric context add berlin --file operator.json",
             "  fabric context use berlin",
             "  fabric status --context paris          another one, once",
         })
+@Subcommands({
+    ContextCommand.ListContexts.class,
+    ContextCommand.Use.class,
+    ContextCommand.Add.class,
+    ContextCommand.Remove.class
+})
 final class ContextCommand {
 
     @Command(

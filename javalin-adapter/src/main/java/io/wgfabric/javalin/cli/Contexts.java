@@ -10,7 +10,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -18,7 +17,7 @@ import java.util.stream.Stream;
  * owner can enter the folders and read the files.
  */
 final class Contexts {
-    private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
+    private static final String NAME = "[a-z0-9][a-z0-9._-]{0,63}";
     private static final String ENDING = ".json";
     private static final int MOST = 1_000;
 
@@ -54,7 +53,7 @@ final class Contexts {
             return found.map(path -> String.valueOf(path.getFileName()))
                     .filter(name -> name.endsWith(ENDING))
                     .map(name -> name.substring(0, name.length() - ENDING.length()))
-                    .filter(name -> NAME.matcher(name).matches())
+                    .filter(name -> name.matches(NAME))
                     .sorted()
                     .limit(MOST)
                     .map(name -> new Entry(name, path(name), name.equals(used)))
@@ -87,7 +86,7 @@ final class Contexts {
      */
     Path named(String word) {
         Path file = Path.of(word);
-        boolean known = !Files.exists(file) && NAME.matcher(word).matches() && Files.exists(path(word));
+        boolean known = !Files.exists(file) && word.matches(NAME) && Files.exists(path(word));
         return known ? path(word) : file;
     }
 
@@ -136,7 +135,7 @@ final class Contexts {
     }
 
     private static String requireName(String name) {
-        if (!NAME.matcher(name).matches()) {
+        if (!name.matches(NAME)) {
             throw new IllegalArgumentException(
                     "a context's name is 1 to 64 characters of a-z 0-9 . _ -, a letter or digit first");
         }

@@ -40,15 +40,15 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "device",
         description = "Add phones, laptops and routers, which have WireGuard and no agent.",
-        subcommands = {
-            DeviceCommand.Add.class,
-            DeviceCommand.ListDevices.class,
-            DeviceCommand.Remove.class,
-            DeviceCommand.SetGateways.class,
-            DeviceCommand.Import.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {"  fabric device add phone-1", "  fabric device list"})
+@Subcommands({
+    DeviceCommand.Add.class,
+    DeviceCommand.ListDevices.class,
+    DeviceCommand.Remove.class,
+    DeviceCommand.SetGateways.class,
+    DeviceCommand.Import.class
+})
 final class DeviceCommand {
     @Command(
             name = "add",
@@ -251,6 +251,7 @@ final class DeviceCommand {
     static final class SetGateways extends Inquiry {
         @Parameters(
                 paramLabel = "NODE",
+                completionCandidates = NodeNames.class,
                 arity = "0..*",
                 description = "These, and no others, from now on; 'none' for none.")
         private @Nullable List<String> nodes;

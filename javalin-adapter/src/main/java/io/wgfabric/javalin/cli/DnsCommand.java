@@ -20,15 +20,15 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "dns",
         description = "List the names by which nodes find each other, and add some of your own.",
-        subcommands = {
-            DnsCommand.ListNames.class,
-            DnsCommand.Add.class,
-            DnsCommand.Remove.class,
-            DnsCommand.Domain.class,
-            DnsCommand.Upstream.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
+@Subcommands({
+    DnsCommand.ListNames.class,
+    DnsCommand.Add.class,
+    DnsCommand.Remove.class,
+    DnsCommand.Domain.class,
+    DnsCommand.Upstream.class
+})
 final class DnsCommand {
 
     /** A command that asks the managers about names. */

@@ -2,20 +2,21 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.core.wire.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.ServiceLoader;
 import java.util.logging.Level;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IExecutionStrategy;
+import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -30,32 +31,17 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "COMMAND",
         description =
                 "A WireGuard network that manages itself: replicated managers, join tokens, signed configuration.")
+@Subcommands({
+    ServerCommand.class, TokenCommand.class, NodeCommand.class, PeerCommand.class, DeviceCommand.class,
+            MeshCommand.class, PolicyCommand.class,
+    DnsCommand.class, StatusCommand.class, OperatorCommand.class, KeyCommand.class, TimeCommand.class,
+            AuditCommand.class, BackupCommand.class,
+    RestoreCommand.class, IpamCommand.class, DoctorCommand.class, ContextCommand.class, CompletionCommand.class
+})
 public final class FabricCommand {
 
     /** The text before each error message for people. */
     static final String PREFIX = "fabric: ";
-
-    /** The subcommands in the order of the help; other modules add theirs. */
-    private static final List<String> SUBCOMMANDS = List.of(
-            "server",
-            "token",
-            "node",
-            "peer",
-            "device",
-            "mesh",
-            "policy",
-            "dns",
-            "status",
-            "operator",
-            "key",
-            "time",
-            "audit",
-            "backup",
-            "restore",
-            "ipam",
-            "doctor",
-            "context",
-            "completion");
 
     private static final String[] EXAMPLES = {
         "  fabric server init                     found a cluster on this machine",
@@ -70,7 +56,7 @@ public final class FabricCommand {
     static final class VersionText implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            return new String[] {"fabric " + Version.text()};
+            return new String[] {Start.version()};
         }
     }
 
@@ -82,61 +68,47 @@ public final class FabricCommand {
     /**
      * Returns the command, ready to execute.
      *
-     * @param arguments the arguments of the command line. If the first one is a subcommand, only that one is loaded,
-     *     otherwise all: to read the options of all takes longer than most commands, and an agent would keep them in
-     *     memory as long as it runs.
+     * @param arguments the command line that it is for, which needs only a part of the commands; none for all of them
      */
     public static CommandLine commandLine(String... arguments) {
         FabricCommand root = new FabricCommand();
         CommandLine line = new CommandLine(root);
-        Object named = arguments.length == 0 ? null : subcommand(arguments[0]);
-        if (named == null || named instanceof CompletionCommand) {
-            SUBCOMMANDS.forEach(name -> line.addSubcommand(subcommand(name)));
-            for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
-                line.addSubcommand(provider.command());
-            }
+        if (arguments.length == 0) {
+            CommandTree.addAll(line);
         } else {
-            line.addSubcommand(named);
+            CommandTree.add(line, List.of(arguments));
         }
         // This comes after the subcommands were added, since they would inherit it.
         line.getCommandSpec().usageMessage().footerHeading("%nExamples:%n").footer(EXAMPLES);
         line.setCaseInsensitiveEnumValuesAllowed(true);
-        line.setColorScheme(Help.defaultColorScheme(Colour.isOn() ? Ansi.ON : Ansi.OFF));
-        line.setExecutionStrategy(parsed -> {
-            Logs.configure(root.verbose ? Level.FINE : Level.INFO, root.verbose);
+        line.setColorScheme(Help.defaultColorScheme(Terminal.current().colours ? Ansi.ON : Ansi.OFF));
+        Execution execution = root.new Execution();
+        return line.setExecutionStrategy(execution)
+                .setParameterExceptionHandler(execution)
+                .setExecutionExceptionHandler(execution);
+    }
+
+    /** Runs a command, and says why it failed. Java cannot archive lambdas of picocli's interfaces, which are too old. */
+    private final class Execution
+            implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
+        @Override
+        public int execute(ParseResult parsed) {
+            Logs.configure(verbose ? Level.FINE : Level.INFO, verbose);
             return new CommandLine.RunLast().execute(parsed);
-        });
-        line.setParameterExceptionHandler(FabricCommand::misused);
-        line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, command, root.verbose));
-        return line;
+        }
+
+        @Override
+        public int handleParseException(ParameterException e, String[] arguments) {
+            return misused(e);
+        }
+
+        @Override
+        public int handleExecutionException(Exception e, CommandLine command, ParseResult parsed) {
+            return failed(e, command, verbose);
+        }
     }
 
-    private static @Nullable Object subcommand(String name) {
-        return switch (name) {
-            case "server" -> new ServerCommand();
-            case "token" -> new TokenCommand();
-            case "node" -> new NodeCommand();
-            case "peer" -> new PeerCommand();
-            case "mesh" -> new MeshCommand();
-            case "policy" -> new PolicyCommand();
-            case "device" -> new DeviceCommand();
-            case "dns" -> new DnsCommand();
-            case "status" -> new StatusCommand();
-            case "operator" -> new OperatorCommand();
-            case "key" -> new KeyCommand();
-            case "time" -> new TimeCommand();
-            case "audit" -> new AuditCommand();
-            case "backup" -> new BackupCommand();
-            case "restore" -> new RestoreCommand();
-            case "ipam" -> new IpamCommand();
-            case "doctor" -> new DoctorCommand();
-            case "context" -> new ContextCommand();
-            case "completion" -> new CompletionCommand();
-            default -> null;
-        };
-    }
-
-    private static int misused(ParameterException e, String[] arguments) {
+    private static int misused(ParameterException e) {
         CommandLine command = e.getCommandLine();
         String help = "see '" + command.getCommandSpec().qualifiedName() + " --help'";
         List<String> meant = e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
@@ -159,18 +131,22 @@ public final class FabricCommand {
         return misused ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
     }
 
-    public static void main(String[] arguments) {
+    /** Runs a command as all that this process does, and returns its exit status. */
+    static int run(String[] arguments) {
+        // Picocli would search all jars for Groovy, and load the classes of all types that it can read.
+        System.setProperty("picocli.disable.closures", "true");
+        System.setProperty("picocli.converters.excludes", "java.(sql|time).[^DI].*");
         // Without a locale Java would print question marks for the blocks of a QR code.
         int status = commandLine(arguments)
                 .setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8))
                 .execute(arguments);
         // Before Java ends it waits 0.3 s for a thread in native code, and the HTTP client of Java 17 cannot be closed.
         // A node's own clients stay, since it may say good-bye on its way out.
-        if (arguments.length < 2 || !List.of("init", "join", "run").contains(arguments[1])) {
+        if (!Start.isNode(arguments)) {
             Thread.getAllStackTraces().keySet().stream()
                     .filter(thread -> thread.getName().endsWith("-SelectorManager"))
                     .forEach(Thread::interrupt);
         }
-        System.exit(status);
+        return status;
     }
 }

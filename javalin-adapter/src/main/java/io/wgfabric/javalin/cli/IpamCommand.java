@@ -20,14 +20,14 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
         name = "ipam",
         description = "List the address pools and what their addresses are used for, and change that.",
-        subcommands = {
-            IpamCommand.ListAddresses.class,
-            IpamCommand.Reserve.class,
-            IpamCommand.Release.class,
-            IpamCommand.AddPool.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {"  fabric ipam list", "  fabric ipam reserve 10.120.0.9 --for db-1"})
+@Subcommands({
+    IpamCommand.ListAddresses.class,
+    IpamCommand.Reserve.class,
+    IpamCommand.Release.class,
+    IpamCommand.AddPool.class
+})
 final class IpamCommand {
 
     /** A command that asks the managers about addresses. */

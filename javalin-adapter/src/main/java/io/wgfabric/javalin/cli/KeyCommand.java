@@ -15,9 +15,9 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "key",
         description = "List and rotate the keys that sign join tokens, configurations and certificates.",
-        subcommands = {KeyCommand.ListKeys.class, KeyCommand.Rotate.class, KeyCommand.Retire.class},
         footerHeading = "%nExamples:%n",
         footer = {"  fabric key list", "  fabric key rotate token"})
+@Subcommands({KeyCommand.ListKeys.class, KeyCommand.Rotate.class, KeyCommand.Retire.class})
 final class KeyCommand {
 
     /** Takes {@code token}, {@code config} or {@code authority}. */

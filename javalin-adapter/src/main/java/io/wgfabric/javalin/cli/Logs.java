@@ -54,7 +54,7 @@ final class Logs {
      * @param request the request that the line is about, if it is known
      */
     static void say(PrintWriter err, Level level, String prefix, String line, @Nullable RequestId request) {
-        if (json) {
+        if (json && !Terminal.isRemote()) {
             // The line is a parameter, so that nothing in it is taken for a pattern.
             OURS.log(level, "{0}", new Object[] {line, request});
         } else {

@@ -15,9 +15,9 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "mesh",
         description = "Show and change the topology, how often keys are rotated unasked, and pre-shared keys.",
-        subcommands = {MeshCommand.Show.class, MeshCommand.Change.class},
         footerHeading = "%nExamples:%n",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
+@Subcommands({MeshCommand.Show.class, MeshCommand.Change.class})
 final class MeshCommand {
     private static final String PATH = "/v1/mesh";
 

@@ -34,25 +34,25 @@ import tools.jackson.databind.node.JsonNodeFactory;
 @Command(
         name = "node",
         description = "List the nodes of the cluster and act on them.",
-        subcommands = {
-            NodeCommand.ListNodes.class,
-            NodeCommand.Show.class,
-            NodeCommand.Approve.class,
-            NodeCommand.Quarantine.class,
-            NodeCommand.Release.class,
-            NodeCommand.Rotate.class,
-            NodeCommand.Renew.class,
-            NodeCommand.Rename.class,
-            NodeCommand.Tag.class,
-            NodeCommand.Hub.class,
-            NodeCommand.Routes.class,
-            NodeCommand.Remove.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric node list                       who is there",
             "  fabric node quarantine web-1 --reason \"laptop lost\"",
         })
+@Subcommands({
+    NodeCommand.ListNodes.class,
+    NodeCommand.Show.class,
+    NodeCommand.Approve.class,
+    NodeCommand.Quarantine.class,
+    NodeCommand.Release.class,
+    NodeCommand.Rotate.class,
+    NodeCommand.Renew.class,
+    NodeCommand.Rename.class,
+    NodeCommand.Tag.class,
+    NodeCommand.Hub.class,
+    NodeCommand.Routes.class,
+    NodeCommand.Remove.class
+})
 final class NodeCommand {
 
     /** A command that asks the managers about nodes, or changes one. */
@@ -79,12 +79,23 @@ final class NodeCommand {
         @Option(names = "--all", description = "Also those that were removed in the last 30 days.")
         private boolean all;
 
+        @Option(
+                names = {"-q", "--quiet"},
+                description = "Only the names, one in each line.")
+        private boolean quiet;
+
         @Override
         public Integer call() throws IOException {
             return watching.show(
                     printer,
                     () -> managers.list(all ? "/v1/nodes?all=true" : "/v1/nodes"),
-                    nodes -> table(nodes, printer.isWide()));
+                    nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
+        }
+
+        private static String names(JsonNode nodes) {
+            return Cells.byName(nodes).stream()
+                    .map(node -> Cells.text(node, "name") + "\n")
+                    .collect(Collectors.joining());
         }
     }
 
@@ -94,7 +105,7 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
     static final class Show extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -111,7 +122,7 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = "  fabric node approve web-1")
     static final class Approve extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -131,7 +142,7 @@ final class NodeCommand {
                 "  fabric node quarantine web-1 --reason \"odd traffic\" --for 2h",
             })
     static final class Quarantine extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Why, for the others.")
@@ -161,7 +172,7 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = "  fabric node release web-1")
     static final class Release extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -178,7 +189,7 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rotate web-1")
     static final class Rotate extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -199,7 +210,11 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node renew web-1", "  fabric node renew --all    after a season without managers"})
     static final class Renew extends About {
-        @Parameters(paramLabel = "NODE", arity = "0..*", description = "Ids or names.")
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNames.class,
+                arity = "0..*",
+                description = "Ids or names.")
         private List<String> nodes = List.of();
 
         @Option(names = "--all", description = "All peers that are offline.")
@@ -317,7 +332,7 @@ final class NodeCommand {
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
     static final class Hub extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--off", description = "It shall forward nothing.")
@@ -342,7 +357,7 @@ final class NodeCommand {
                 "  fabric node routes gw-1 --approve none",
             })
     static final class Routes extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Option(
@@ -407,7 +422,7 @@ final class NodeCommand {
                 "  fabric node remove web-1 --keep-token"
             })
     static final class Remove extends About {
-        @Parameters(paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the others.")

@@ -27,9 +27,9 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
         name = "operator",
         description = "Make, list and revoke credentials of operators.",
-        subcommands = {OperatorCommand.Create.class, OperatorCommand.ListOperators.class, OperatorCommand.Revoke.class},
         footerHeading = "%nExamples:%n",
         footer = "  fabric operator create alice --role operator --out alice.json")
+@Subcommands({OperatorCommand.Create.class, OperatorCommand.ListOperators.class, OperatorCommand.Revoke.class})
 final class OperatorCommand {
 
     /** Takes {@code viewer}, {@code operator} or {@code admin}. */

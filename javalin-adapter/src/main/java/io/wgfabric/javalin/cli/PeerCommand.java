@@ -39,21 +39,21 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "peer",
         description = "Run this machine as a peer.",
-        subcommands = {
-            PeerCommand.JoinMesh.class,
-            PeerCommand.Run.class,
-            PeerCommand.Status.class,
-            PeerCommand.Rotate.class,
-            PeerCommand.Offer.class,
-            PeerCommand.Exit.class,
-            PeerCommand.Names.class,
-            PeerCommand.LeaveMesh.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric peer join --token TOKEN",
             "  fabric peer status",
         })
+@Subcommands({
+    PeerCommand.JoinMesh.class,
+    PeerCommand.Run.class,
+    PeerCommand.Status.class,
+    PeerCommand.Rotate.class,
+    PeerCommand.Offer.class,
+    PeerCommand.Exit.class,
+    PeerCommand.Names.class,
+    PeerCommand.LeaveMesh.class
+})
 final class PeerCommand {
 
     /** The options of all subcommands: the folder with the node's files, and the terminal to print to. */
@@ -227,9 +227,22 @@ final class PeerCommand {
         @Mixin
         private Printer printer = new Printer();
 
+        private @Nullable NodeStore running;
+
+        /**
+         * Shows the node of this process, whatever the options name.
+         *
+         * @return false for other output than a table, whose library an agent would keep in memory for good
+         */
+        boolean of(NodeStore store) {
+            running = store;
+            return printer.isTable();
+        }
+
         @Override
         public Integer call() throws IOException {
-            LocalStatus status = LocalStatus.read(place.store()).withRoundTrips();
+            LocalStatus status =
+                    LocalStatus.read(running == null ? place.store() : running).withRoundTrips();
             printer.printValue(status, () -> text(status, Instant.now(), printer.isWide()));
             return 0;
         }

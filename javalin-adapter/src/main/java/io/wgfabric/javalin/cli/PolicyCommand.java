@@ -19,19 +19,19 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 @Command(
         name = "policy",
         description = "Say who may reach what. Without a policy every node reaches every other.",
-        subcommands = {
-            PolicyCommand.Change.class,
-            PolicyCommand.Show.class,
-            PolicyCommand.Test.class,
-            PolicyCommand.Explain.class,
-            PolicyCommand.History.class,
-            PolicyCommand.Revert.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric policy set policy.yaml",
             "  fabric policy explain web-1 db-1 tcp/5432",
         })
+@Subcommands({
+    PolicyCommand.Change.class,
+    PolicyCommand.Show.class,
+    PolicyCommand.Test.class,
+    PolicyCommand.Explain.class,
+    PolicyCommand.History.class,
+    PolicyCommand.Revert.class
+})
 final class PolicyCommand {
     private static final String PATH = "/v1/policy";
 

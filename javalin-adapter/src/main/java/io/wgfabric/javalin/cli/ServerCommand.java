@@ -10,6 +10,7 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.TokenIssuer.Issued;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.core.wire.TokenRow;
+import io.wgfabric.javalin.server.Access;
 import io.wgfabric.javalin.server.AgentMesh;
 import io.wgfabric.javalin.server.Environment;
 import io.wgfabric.javalin.server.FabricServer;
@@ -36,19 +37,19 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "server",
         description = "Run a manager on this machine.",
-        subcommands = {
-            ServerCommand.Init.class,
-            ServerCommand.Join.class,
-            ServerCommand.Run.class,
-            RecoverCommand.class,
-            SealingCommands.Passphrase.class,
-            SealingCommands.Rotate.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric server init                     found a cluster on this machine",
             "  fabric server join --token TOKEN       add this machine as a manager",
         })
+@Subcommands({
+    ServerCommand.Init.class,
+    ServerCommand.Join.class,
+    ServerCommand.Run.class,
+    RecoverCommand.class,
+    SealingCommands.Passphrase.class,
+    SealingCommands.Rotate.class
+})
 final class ServerCommand {
 
     private static final Logger LOGGER = System.getLogger(ServerCommand.class.getName());
@@ -97,11 +98,14 @@ final class ServerCommand {
             PrintWriter err = spec.commandLine().getErr();
             FabricServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
-            Thread stop = new Thread(() -> stop(server), "fabric-stop");
+            Access.Kept access = new Access.Kept(options.data());
+            Runnable endCommands = CommandServer.start(options.data(), command -> lend(access, command));
+            Thread stop = new Thread(() -> stop(server, endCommands), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(stop);
             announce(server, options, out);
             out.flush();
             boolean removed = server.awaitStop();
+            endCommands.run();
             Throwable halted = server.haltedBy();
             if (removed) {
                 failed(err, "this manager was removed from the cluster; its data folder is of no more use");
@@ -113,6 +117,20 @@ final class ServerCommand {
             }
             forget(stop);
             return removed || halted != null ? 1 : 0;
+        }
+
+        /** Returns whether a command asks the managers, and lets it do so over connections that are open. */
+        private static boolean lend(Access.Kept access, Object command) {
+            if (!(command instanceof Inquiry inquiry)) {
+                return false;
+            }
+            try {
+                inquiry.managers.use(access.client());
+                return true;
+            } catch (IOException e) {
+                // The caller meets the same, and says what to do.
+                return false;
+            }
         }
 
         private static void failed(PrintWriter err, String line) {
@@ -134,7 +152,8 @@ final class ServerCommand {
          * Stops the manager and ends the process with status 0: being told to stop is no failure, whatever the JVM
          * makes of the signal.
          */
-        private static void stop(FabricServer server) {
+        private static void stop(FabricServer server, Runnable endCommands) {
+            endCommands.run();
             server.close();
             System.out.flush();
             System.err.flush();

@@ -39,7 +39,7 @@ public final class TextTable {
 
     @Override
     public String toString() {
-        return text(Colour.isOn());
+        return text(Terminal.current().colours);
     }
 
     String text(boolean colours) {

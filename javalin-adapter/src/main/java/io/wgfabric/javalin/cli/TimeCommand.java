@@ -8,9 +8,9 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "time",
         description = "Show the cluster's time, and set it right after a clock was wrong.",
-        subcommands = {TimeCommand.Show.class, TimeCommand.Change.class},
         footerHeading = "%nExamples:%n",
         footer = {"  fabric time show", "  fabric time set"})
+@Subcommands({TimeCommand.Show.class, TimeCommand.Change.class})
 final class TimeCommand {
 
     @Command(

@@ -24,17 +24,17 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "token",
         description = "Make, list and revoke join tokens.",
-        subcommands = {
-            TokenCommand.Create.class,
-            TokenCommand.ListTokens.class,
-            TokenCommand.Show.class,
-            TokenCommand.Revoke.class
-        },
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric token create --role peer",
             "  fabric token revoke t-0123456789abc",
         })
+@Subcommands({
+    TokenCommand.Create.class,
+    TokenCommand.ListTokens.class,
+    TokenCommand.Show.class,
+    TokenCommand.Revoke.class
+})
 final class TokenCommand {
 
     /** Takes {@code peer} or {@code mgmt}. */

@@ -244,6 +244,9 @@ public final class Doctor {
                                 name, HostProbe.hasInterface(name), shared.port(), HostProbe.isUdpTaken(shared.port())),
                         start));
             }
+            if (netmap.member(identity.node()).map(Netmap.Member::routes).isPresent()) {
+                HostProbe.features().forEach((link, features) -> found.addAll(HostChecks.offloads(link, features)));
+            }
             LocalStatus.obstacles(netmap, identity).forEach(obstacle -> add(NodeChecks.firewall(obstacle)));
         } catch (IOException e) {
             add(Finding.failed("way", "this node has no configuration", String.valueOf(e.getMessage())));

@@ -30,6 +30,9 @@ final class HostChecks {
     private static final Set<PosixFilePermission> CHANGES =
             EnumSet.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
 
+    /** The version that wireguard-go with segmentation offloads tells, also the one that Debian calls 0.0.20231211. */
+    private static final String WITH_OFFLOADS = "v0.0.20230223";
+
     private HostChecks() {}
 
     /** A file or folder and its access rights. */
@@ -77,7 +80,7 @@ final class HostChecks {
             return List.of(ok("wireguard", "the kernel has it"));
         }
         Finding program = means.userspace()
-                ? ok("wireguard", means.implementation() + " does it, since the kernel has none")
+                ? userspace(means)
                 : failed(
                         "wireguard",
                         "the kernel has none, and " + means.implementation() + " is not installed",
@@ -86,6 +89,41 @@ final class HostChecks {
                 ? ok("tun", "/dev/net/tun is there")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
         return List.of(program, device);
+    }
+
+    private static Finding userspace(Tunnels.Means means) {
+        boolean known = means.version().matches("v0\\.0\\.\\d{8}");
+        boolean old = means.version().compareTo(WITH_OFFLOADS) < 0;
+        if (known && old && !means.ipv6()) {
+            return warning(
+                    "wireguard",
+                    "wireguard-go " + means.version() + " carries a fifth of what a newer one does",
+                    "on Debian 12 add its backports, 'apt install -t bookworm-backports wireguard-go', and reboot");
+        }
+        if (known && !old && means.ipv6()) {
+            return warning(
+                    "wireguard",
+                    "wireguard-go " + means.version() + " loses packets to peers on IPv6 while it has others on IPv4",
+                    "modprobe wireguard, or install that of Debian 12 itself under the name " + Tunnels.FOR_IPV6);
+        }
+        return ok("wireguard", means.implementation() + " does it, since the kernel has none");
+    }
+
+    /**
+     * Checks the offloads of an interface by which a router or an exit node forwards. With them the kernel keeps UDP
+     * packets together that it forwards, as it does those of TCP.
+     *
+     * @param features what {@code ethtool -k} prints; nothing is said of an interface that cannot do it
+     */
+    static List<Finding> offloads(String link, String features) {
+        List<String> lines = features.lines().toList();
+        boolean slow = lines.contains("rx-udp-gro-forwarding: off") || lines.contains("rx-gro-list: on");
+        return slow && lines.contains("generic-receive-offload: on")
+                ? List.of(warning(
+                        "offloads",
+                        link + " forwards UDP packet by packet, which costs this router throughput",
+                        "ethtool -K " + link + " rx-udp-gro-forwarding on rx-gro-list off, now and at each boot"))
+                : List.of();
     }
 
     /**

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.WatchService;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -198,9 +199,22 @@ final class HostProbe {
 
     /** @return what ping(8) wrote; null if it is not installed */
     private static @Nullable String ping(String to, int bytes) {
-        ProcessBuilder builder = new ProcessBuilder(
-                        "ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), to)
-                .redirectErrorStream(true);
+        return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), to);
+    }
+
+    /** Returns what {@code ethtool -k} prints for each interface that is a device; nothing where it is not installed. */
+    static SortedMap<String, String> features() throws SocketException {
+        SortedMap<String, String> features = new TreeMap<>();
+        NetworkInterface.networkInterfaces()
+                .map(NetworkInterface::getName)
+                .filter(name -> Files.exists(Path.of("/sys/class/net", name, "device")))
+                .forEach(name -> features.put(name, Objects.requireNonNullElse(run("ethtool", "-k", name), "")));
+        return features;
+    }
+
+    /** Returns what a program prints; null if it is not installed. */
+    private static @Nullable String run(String... command) {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");
         builder.environment().keySet().removeIf(name -> name.startsWith("FABRIC_"));
         try {

@@ -124,7 +124,7 @@ final class WatchHub implements AutoCloseable {
         int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
         writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-watch"));
         subscription = core.fabric().watch(view -> changed());
-        var unused = publisher.scheduleWithFixedDelay(this::tend, 250, 250, TimeUnit.MILLISECONDS);
+        var unused = publisher.scheduleWithFixedDelay(this::tend, 500, 500, TimeUnit.MILLISECONDS);
     }
 
     private static Thread daemon(Runnable task, String name) {

@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -107,6 +108,34 @@ public final class Access {
         DataFolder.local(data).ifPresent(own -> managers.add(1, own.toString()));
         client.setManagers(managers);
         return client;
+    }
+
+    /** Gives clients as {@link #folder} does, with connections that outlive a command. Thread-safe. */
+    public static final class Kept {
+        private final Path data;
+        private List<Object> basis = List.of();
+        private @Nullable ControlClient client;
+
+        public Kept(Path data) {
+            this.data = data;
+        }
+
+        /** Returns a client for one command; it has new connections if the credential or the managers have changed. */
+        public synchronized ControlClient client() throws IOException {
+            Path file = DataFolder.operatorFile(data);
+            List<Object> now = List.of(
+                    DataFolder.apis(data),
+                    Files.exists(file) ? OperatorFile.read(file) : node(data).certificate());
+            if (client == null || !now.equals(basis)) {
+                client = folderWay(data).client();
+                // The local address comes first: a connection to it outlives a change of this machine's address.
+                List<String> managers = new ArrayList<>(client.managers());
+                DataFolder.local(data).ifPresent(own -> managers.add(0, own.toString()));
+                client = client.at(managers);
+                basis = now;
+            }
+            return client.at(client.managers());
+        }
     }
 
     /** Returns a client with the credential in a manager's data folder, and its trust. */

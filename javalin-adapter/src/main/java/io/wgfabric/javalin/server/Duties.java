@@ -4,6 +4,7 @@ import io.wgfabric.agent.Reminder;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.UpdateNode;
 import io.wgfabric.api.Edition;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.RequestId;
@@ -24,16 +25,20 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the regular tasks of a manager, from start to close. */
 final class Duties implements AutoCloseable {
     /**
-     * The pause between two reports of heartbeats to the other managers. It is short since the leader needs them to end
-     * a phase of a rotation, which has four.
+     * The pause between two ticks of the conductor, and between two reports of heartbeats to the other managers, while
+     * nothing waits for those. Otherwise it is {@link Conductor#TICK}.
      */
-    private static final Duration TELL = Duration.ofMillis(250);
+    private static final Duration AT_REST = Duration.ofSeconds(1);
+
+    /** The time after a change of the state in which more may follow from it, such as a vote for a new manager. */
+    private static final Duration AFTER_CHANGE = Duration.ofSeconds(5);
 
     private static final Duration FLUSH = Duration.ofSeconds(10);
     private static final Duration LOOK = Duration.ofSeconds(2);
@@ -50,8 +55,8 @@ final class Duties implements AutoCloseable {
      */
     private static final Duration LEADERLESS = Duration.ofSeconds(5);
 
-    /** The number of threads: one may wait for a name server, and one for a disk. */
-    private static final int THREADS = 3;
+    /** The number of threads: one conducts, one may wait for a name server, and one for a disk. */
+    private static final int THREADS = 4;
 
     private static final Logger LOGGER = System.getLogger(Duties.class.getName());
 
@@ -65,6 +70,7 @@ final class Duties implements AutoCloseable {
     private final Runnable onRemoval;
     private final Runnable onHalt;
     private final ScheduledExecutorService threads;
+    private final Semaphore changes = new Semaphore(0);
     private DataFolder.Managers saved;
 
     /** The places where this manager is reached now, and below those that it has told the others. */
@@ -121,36 +127,61 @@ final class Duties implements AutoCloseable {
         ReplicatedFabric fabric = core.fabric();
         Presence presence = core.presence();
         RefusalLedger refusals = core.refusals();
-        Conductor conductor = new Conductor(fabric, fabric.log(), presence, fabric::time);
-        every(Conductor.TICK, conductor::tick);
-        every(TELL, () -> presence.tell(fabric.log()));
-        every(FLUSH, () -> presence.retain(id -> fabric.view().node(id).isPresent()));
-        every(FLUSH, () -> core.drift().retain(id -> fabric.view().node(id).isPresent()));
-        every(FLUSH, () -> core.netmaps().retain(fabric.view()));
-        every(LOOK, this::compare);
-        every(FLUSH, () -> refusals.flush(fabric, core.self().text()));
+        threads.execute(this::conduct);
+        every(
+                FLUSH,
+                () -> presence.retain(id -> fabric.view().node(id).isPresent()),
+                () -> core.drift().retain(id -> fabric.view().node(id).isPresent()),
+                () -> core.netmaps().retain(fabric.view()),
+                () -> refusals.flush(fabric, core.self().text()));
         every(LOOK, this::lookAround);
-        every(LOOK, () -> sealing.look(fabric.view()));
-        every(LOOK, () -> certificate.look(fabric.view(), core.keyring()));
-        every(LOOK, this::rememberAuthority);
+        every(
+                LOOK,
+                this::compare,
+                () -> sealing.look(fabric.view()),
+                () -> certificate.look(fabric.view(), core.keyring()),
+                this::rememberAuthority);
         every(LOOK_UP, this::lookUpSelf);
         if (!settings.tunnel()) {
             every(Presence.HEARTBEAT, this::beat);
         }
     }
 
-    private void every(Duration period, Runnable duty) {
-        var unused = threads.scheduleWithFixedDelay(
-                () -> {
-                    try {
-                        duty.run();
-                    } catch (RuntimeException e) {
-                        LOGGER.log(Level.WARNING, "a duty of this manager failed and is tried again", e);
-                    }
-                },
-                0,
-                period.toMillis(),
-                TimeUnit.MILLISECONDS);
+    private void every(Duration period, Runnable... duties) {
+        var unused = threads.scheduleWithFixedDelay(() -> run(duties), 0, period.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static void run(Runnable... duties) {
+        for (Runnable duty : duties) {
+            try {
+                duty.run();
+            } catch (RuntimeException e) {
+                LOGGER.log(Level.WARNING, "a duty of this manager failed and is tried again", e);
+            }
+        }
+    }
+
+    /** Ticks the conductor and passes heartbeats on: often while something may be under way, else seldom. */
+    private void conduct() {
+        ReplicatedFabric fabric = core.fabric();
+        Conductor conductor = new Conductor(fabric, fabric.log(), core.presence(), fabric::time);
+        Fabric.Subscription watching = fabric.watch(view -> changes.release());
+        long changedNanos = System.nanoTime();
+        try (watching) {
+            while (!threads.isShutdown()) {
+                run(conductor::tick, () -> core.presence().tell(fabric.log()));
+                if (changes.drainPermits() > 0) {
+                    changedNanos = System.nanoTime();
+                }
+                if (System.nanoTime() - changedNanos < AFTER_CHANGE.toNanos() || Conductor.isUrgent(fabric.view())) {
+                    Thread.sleep(Conductor.TICK.toMillis());
+                } else if (changes.tryAcquire(AT_REST.toMillis(), TimeUnit.MILLISECONDS)) {
+                    changedNanos = System.nanoTime();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Sends a heartbeat for this manager, which has no agent to do so. It has no pairs, so all of them are settled. */
@@ -326,6 +357,7 @@ final class Duties implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdown();
+        changes.release();
         try {
             // A task that writes a file is not interrupted at once, or the file would be lost.
             if (!threads.awaitTermination(1, TimeUnit.SECONDS)) {

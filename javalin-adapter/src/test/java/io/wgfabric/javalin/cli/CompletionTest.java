@@ -105,6 +105,17 @@ class CompletionTest {
     }
 
     @Test
+    void namesOfNodesAreAskedFor() throws Exception {
+        Path fabric = Files.writeString(
+                Files.createDirectory(folder.resolve("bin")).resolve("fabric"),
+                "#!/bin/sh\n[ \"$*\" = 'node list -q' ] && printf 'db-1\\nweb-1\\nweb-2\\n'\n");
+        assertTrue(fabric.toFile().setExecutable(true));
+        Files.writeString(script, "PATH=" + fabric.getParent() + ":$PATH\n" + Files.readString(script));
+
+        assertEquals(List.of("web-1", "web-2"), completed("fabric", "node", "show", "w"));
+    }
+
+    @Test
     void optionsAndTheirValuesAreCompleted() throws Exception {
         assertEquals(List.of("--watch"), completed("fabric", "status", "--wa"));
         assertEquals(

@@ -99,8 +99,7 @@ class FabricCommandTest {
         for (String name : all) {
             Set<String> read =
                     FabricCommand.commandLine(name, "--help").getSubcommands().keySet();
-            // Only the script for shells needs all subcommands.
-            assertEquals(name.equals("completion") ? all : Set.of(name), read);
+            assertEquals(Set.of(name), read);
         }
         assertEquals(all, FabricCommand.commandLine("--help").getSubcommands().keySet());
     }

@@ -30,7 +30,7 @@ class LauncherTest {
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
         Path java = Files.writeString(
                 home.resolve("bin").resolve("java"),
-                "#!/bin/sh\nall=\"$*\"\necho \"${all##*FabricCommand }, token ${FABRIC_TOKEN-none}\"\n");
+                "#!/bin/sh\nall=\"$*\"\necho \"${all##*.Start }, token ${FABRIC_TOKEN-none}\"\n");
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
@@ -40,6 +40,7 @@ class LauncherTest {
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().put("JAVA_HOME", home.toString());
+        builder.environment().put("FABRIC_BUILD", "never");
         builder.environment().remove("FABRIC_TOKEN");
         Path said = home.resolve("said");
         Process process =

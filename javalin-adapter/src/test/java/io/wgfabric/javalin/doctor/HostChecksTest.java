@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,7 +69,7 @@ class HostChecksTest {
     @Test
     void programsThatAreMissingAreNamedWithTheirPackages() {
         List<Finding> nothing =
-                HostChecks.programs(new Tunnels.Means(false, false, false, "wireguard-go", false, false));
+                HostChecks.programs(new Tunnels.Means(false, false, false, "wireguard-go", false, "", false, false));
 
         assertTrue(failed(only(nothing, "ip")).endsWith("install the package iproute2"));
         assertTrue(
@@ -79,11 +80,45 @@ class HostChecksTest {
 
     @Test
     void kernelsWireGuardNeedsTheToolAndNoDevice() {
-        List<Finding> kernel = HostChecks.programs(new Tunnels.Means(true, false, true, "wireguard-go", false, false));
+        List<Finding> kernel =
+                HostChecks.programs(new Tunnels.Means(true, false, true, "wireguard-go", false, "", false, false));
 
         assertTrue(failed(only(kernel, "wg")).endsWith("install the package wireguard-tools"));
         assertTrue(kernel.stream().noneMatch(finding -> finding.check().equals("tun")));
         assertEquals(Result.OK, only(kernel, "wireguard").result());
+    }
+
+    @Test
+    void aWireGuardGoWithoutOffloadsIsNamedWithTheLineThatMendsIt() {
+        Function<String, Finding> of = version -> only(
+                HostChecks.programs(new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false)),
+                "wireguard");
+
+        assertEquals(Result.WARNING, of.apply("v0.0.20220316").result());
+        assertTrue(of.apply("v0.0.20220316").toString().contains("apt install -t bookworm-backports wireguard-go"));
+        assertEquals(Result.OK, of.apply("v0.0.20230223").result());
+        assertEquals(Result.OK, of.apply("").result());
+    }
+
+    @Test
+    void aHostWithIpv6IsBetterOffWithTheOldWireGuardGo() {
+        Function<String, Finding> of = version -> only(
+                HostChecks.programs(new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, true)),
+                "wireguard");
+
+        assertEquals(Result.OK, of.apply("v0.0.20220316").result());
+        assertTrue(of.apply("v0.0.20230223").toString().contains("loses packets to peers on IPv6"));
+    }
+
+    @Test
+    void aRouterIsToldOfAnOffloadThatItCanHave() {
+        String features = "generic-receive-offload: on\nrx-gro-list: off\nrx-udp-gro-forwarding: off\n";
+
+        assertTrue(
+                HostChecks.offloads("eth0", features).toString().contains("ethtool -K eth0 rx-udp-gro-forwarding on"));
+        assertEquals(List.of(), HostChecks.offloads("eth0", features.replace("forwarding: off", "forwarding: on")));
+        assertEquals(
+                List.of(), HostChecks.offloads("eth0", features.replace("forwarding: off", "forwarding: off [fixed]")));
     }
 
     @Test

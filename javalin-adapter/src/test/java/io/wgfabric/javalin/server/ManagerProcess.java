@@ -2,7 +2,7 @@ package io.wgfabric.javalin.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.javalin.cli.Start;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +104,7 @@ final class ManagerProcess implements AutoCloseable {
                 "-Djava.net.preferIPv4Stack=true",
                 "-cp",
                 System.getProperty("java.class.path"),
-                FabricCommand.class.getName(),
+                Start.class.getName(),
                 "server",
                 verb,
                 "--data",
@@ -159,6 +160,16 @@ final class ManagerProcess implements AutoCloseable {
             all.append(Files.readString(root.resolve(name() + "-" + i + ".log")));
         }
         return all.toString();
+    }
+
+    /** Sends it a signal, such as {@code STOP}. */
+    void signal(String name) throws IOException, InterruptedException {
+        new ProcessBuilder(
+                        "sh",
+                        "-c",
+                        "kill -" + name + " " + Objects.requireNonNull(process).pid())
+                .start()
+                .waitFor();
     }
 
     /** Ends the process like {@code kill -9}. */

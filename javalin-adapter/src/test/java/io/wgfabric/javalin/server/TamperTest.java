@@ -104,7 +104,11 @@ class TamperTest {
             Set<String> peers = new TreeSet<>();
             for (Change change : changes) {
                 if (change instanceof Change.SetPrivateKey whole) {
-                    whole.peers().forEach(peer -> peers.add(peer.toString()));
+                    // Which entry has an address changes by itself: a pair without a session goes to a relay after 5 s.
+                    whole.peers().forEach(peer -> {
+                        peers.add(peer.key() + " " + peer.endpoint());
+                        peer.allowedIps().forEach(prefix -> peers.add(prefix.toString()));
+                    });
                 } else if (change instanceof Change.PeerChange) {
                     peers.add(change.toString());
                 }

@@ -51,6 +51,10 @@ public final class Following {
     /** {@code -Dbench.policies=true} measures new access policies that name every peer, in the place of joins. */
     private static final boolean POLICIES = Boolean.getBoolean("bench.policies");
 
+    /** Gives the agent a file of names and a folder for sockets of its own, and then becomes the program. */
+    private static final String OWN_FILES =
+            "mount -t tmpfs tmpfs /run; cp /etc/hosts /run; mount --bind /run/hosts /etc/hosts; exec \"$@\"";
+
     private static final int FIRST_PORT = 20_000;
     private static final int TOGETHER = 8;
 
@@ -78,7 +82,8 @@ public final class Following {
         }
         Shell.require("ip", "link", "set", "lo", "up");
         try (Run run = Run.begin("following")) {
-            List<String> jvm = List.of("-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
+            List<String> jvm =
+                    List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
             try (FabricCluster managers = FabricCluster.of(3, 0)
                     .on(FabricCluster.Engine.PROCESS)
                     .java(jvm)
@@ -97,7 +102,7 @@ public final class Following {
         System.getProperties().stringPropertyNames().stream()
                 .filter(name -> name.startsWith("bench."))
                 .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));
-        List<String> command = new ArrayList<>(List.of("unshare", "--net"));
+        List<String> command = new ArrayList<>(List.of("unshare", "--net", "--mount", "sh", "-ec", OWN_FILES, "sh"));
         command.addAll(Jvm.main(options, Following.class, List.of()));
         return new ProcessBuilder(command).inheritIO().start().waitFor();
     }

@@ -21,13 +21,17 @@ public final class Joins {
     /** All that was measured. */
     record Result(String machine, String etcd, int seconds, List<SideBySide.Figure> figures) {}
 
-    /** {@code -Dbench.rounds=}, {@code -Dbench.seconds=} and {@code -Dbench.warmup=} (seconds) change the length. */
+    /** {@code -Dbench.rounds=}, {@code -Dbench.seconds=} and {@code -Dbench.warmup=} (seconds) change the length; {@code -Dbench.tier=4} gives managers Java's second compiler too. */
     public static void main(String[] arguments) throws Exception {
         int seconds = Run.number("seconds", 6);
         try (Run run = Run.begin("joins")) {
             try (FabricCluster managers = FabricCluster.of(3, 0)
                             .on(FabricCluster.Engine.PROCESS)
-                            .java(List.of("-Xms512m", "-Xmx512m"))
+                            .java(List.of(
+                                    "-XX:+UseSerialGC",
+                                    "-Xms512m",
+                                    "-Xmx512m",
+                                    "-XX:TieredStopAtLevel=" + Run.number("tier", 1)))
                             .start();
                     Members library = Members.of(run, Members.onLoopback(), JoinMember.class, 0, 0);
                     Members etcd = Members.etcd(run, Members.onLoopback());

@@ -94,7 +94,8 @@ public final class Throughput {
         return String.format(Locale.ROOT, "%,.0f", bits / 1e6);
     }
 
-    private static double flow(LabHost from, Address to, int seconds) {
+    /** Returns the bits per second of one TCP connection to a server of iperf3. */
+    static double flow(LabHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
         Shell.Result result = from.run(LIMIT, Map.of(), command);
         if (!result.ok()) {

@@ -89,6 +89,8 @@ public final class FabricCluster implements AutoCloseable {
         Engine engine = Engine.DOCKER;
         List<String> java = Jvm.QUICK;
 
+        @Nullable Path launcher;
+
         @Nullable Member member;
 
         Pattern serves = Pattern.compile("");
@@ -123,6 +125,12 @@ public final class FabricCluster implements AutoCloseable {
         /** Sets Java's options for the nodes; {@link Jvm#QUICK} by default. Not for containers. */
         public Plan java(List<String> options) {
             java = List.copyOf(options);
+            return this;
+        }
+
+        /** Starts nodes by the {@code fabric} command of some build, with its own options of Java. Not for containers. */
+        public Plan launcher(Path file) {
+            launcher = file;
             return this;
         }
 

@@ -51,7 +51,8 @@ public final class FabricNode {
         this.plan = plan;
         name = machine.name();
         if (machine instanceof LocalMachine local && plan.member == null) {
-            local.install(Jvm.fabric(plan.java));
+            local.install(
+                    plan.launcher == null ? Jvm.fabric(plan.java) : Jvm.launcher(plan.launcher.toString(), List.of()));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.javalin.cli.Start;
 import io.wgfabric.simulation.Rehearsal;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
@@ -53,7 +53,12 @@ public final class Jvm {
 
     /** Returns the command that starts a class with these options of Java. */
     public static synchronized List<String> main(List<String> options, Class<?> program, Object... arguments) {
-        List<String> shared = archive == null ? List.of() : List.of("-XX:SharedArchiveFile=" + archive);
+        List<String> shared = archive == null
+                ? List.of()
+                : List.of(
+                        "-XX:SharedArchiveFile=" + archive,
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:ArchiveRelocationMode=0");
         List<String> quiet = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
         return Shell.words(
                 JAVA, shared, quiet, options, "-cp", JARS + ":" + FOLDERS, program.getName(), Shell.words(arguments));
@@ -63,11 +68,15 @@ public final class Jvm {
     public static List<String> fabric(List<String> options) {
         String launcher = System.getProperty(LAUNCHER);
         if (launcher != null) {
-            // A lab is one build from its start to its end.
-            return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), launcher);
+            return launcher(launcher, options);
         }
         archiveClasses();
-        return main(options, FabricCommand.class);
+        return main(options, Start.class);
+    }
+
+    /** Returns the command that takes what a launcher built last: a lab is one build from its start to its end. */
+    static List<String> launcher(String file, List<String> options) {
+        return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), file);
     }
 
     /**

@@ -5,7 +5,7 @@ import io.wgfabric.javalin.cli.CommandProvider;
 /** Adds {@code lab} to the {@code fabric} command. */
 public final class LabCommands implements CommandProvider {
     @Override
-    public Object command() {
-        return new LabCommand();
+    public Class<?> command() {
+        return LabCommand.class;
     }
 }

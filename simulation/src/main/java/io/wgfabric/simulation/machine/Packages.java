@@ -35,12 +35,25 @@ public final class Packages {
                     "the lab needs more programs: install " + names + " (names as in Debian), then run it again");
         }
         say.accept("installing with apt-get: " + names);
-        List<String> install = Shell.words("install", "-q", "-y", "--no-install-recommends", missing);
+        List<String> install = Shell.words(
+                "install",
+                "-q",
+                "-y",
+                "--no-install-recommends",
+                missing.stream().map(Packages::newest).toList());
         if (!apt(install).ok()) {
             // The lists of a fresh machine are empty or old.
             apt(List.of("update", "-q"));
             Shell.require(apt(install), Shell.words("apt-get", install));
         }
+    }
+
+    /** Asks for the newest wireguard-go that the system's sources have: Debian's backports are not taken unasked. */
+    private static String newest(String name) {
+        String[] first = name.equals("wireguard-go")
+                ? Shell.run("apt-cache", "madison", name).out().split("\\|", -1)
+                : new String[0];
+        return first.length > 1 ? name + "=" + first[1].strip() : name;
     }
 
     private static Shell.Result apt(List<String> arguments) {
