@@ -212,8 +212,10 @@ public final class Builds {
         List<FabricNode> members =
                 IntStream.range(0, Members.COUNT).mapToObj(etcd::node).toList();
         long began = System.nanoTime();
-        crowds.forEach((build, fabric) ->
-                groups.add(new Group("an agent at rest among " + CROWD + ", % of a processor", build, fabric.peers().stream().filter(FabricNode::isRunning).toList())));
+        crowds.forEach((build, fabric) -> groups.add(new Group(
+                "an agent at rest among " + CROWD + ", % of a processor",
+                build,
+                fabric.peers().stream().filter(FabricNode::isRunning).toList())));
         resting.forEach((build, fabric) ->
                 groups.add(new Group("a manager at rest among " + RESTING + ", %", build, fabric.managers())));
         groups.add(new Group("an etcd member at rest, %", THIS, members));
