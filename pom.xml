@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.wgfabric</groupId>
@@ -17,6 +18,19 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <url>https://wgfabric.io</url>
+  <developers>
+    <developer>
+      <name>The WireGuard Fabric authors</name>
+      <url>https://wgfabric.io</url>
+    </developer>
+  </developers>
+  <scm child.scm.developerConnection.inherit.append.path="false"
+       child.scm.connection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
+    <connection>scm:git:https://github.com/wgfabric/wireguard-fabric.git</connection>
+    <developerConnection>scm:git:https://github.com/wgfabric/wireguard-fabric.git</developerConnection>
+    <url>https://github.com/wgfabric/wireguard-fabric</url>
+  </scm>
 
   <modules>
     <module>fabric-bom</module>
@@ -24,6 +38,8 @@
     <module>fabric-core</module>
     <module>fabric-jgroups</module>
     <module>fabric-agent</module>
+    <module>fabric-test</module>
+    <module>fabric-manager</module>
     <module>javalin-adapter</module>
     <module>simulation</module>
     <module>examples</module>
@@ -38,6 +54,8 @@
     <fabric.test.java/>
     <!-- The number of processes that run test classes at once. -->
     <fabric.test.forks>4</fabric.test.forks>
+    <!-- The name of a jar on the module path. -->
+    <module.name>io.wgfabric.unpublished</module.name>
     <!-- Set by the coverage agent; empty where it does not run. -->
     <jacoco.argLine/>
 
@@ -51,6 +69,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>3.2.4</jackson.version>
+    <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
     <!-- The Jetty that Javalin was released with; both move together. -->
     <jetty.version>12.1.12</jetty.version>
@@ -72,7 +91,10 @@
     <playwright.version>1.61.0</playwright.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxing.version>3.5.4</zxing.version>
+    <!-- The one that Jetty brings. -->
+    <servlet.version>6.0.0</servlet.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <vertx.version>5.0.10</vertx.version>
   </properties>
@@ -99,6 +121,16 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-agent</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-manager</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-test</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -140,6 +172,16 @@
         <groupId>tools.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-yaml</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.servlet</groupId>
+        <artifactId>jakarta.servlet-api</artifactId>
+        <version>${servlet.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bitbucket.b_c</groupId>
@@ -302,6 +344,22 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>src/main/filtered</directory>
+        <filtering>true</filtering>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -318,6 +376,13 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <configuration>
+            <archive>
+              <manifestEntries>
+                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -357,7 +422,7 @@
                 </requireJavaVersion>
                 <bannedDependencies>
                   <excludes>
-                    <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind:*:*:compile</exclude>
                     <exclude>commons-logging:commons-logging</exclude>
                     <exclude>log4j:*</exclude>
                   </excludes>
@@ -501,6 +566,84 @@
   </build>
 
   <profiles>
+    <!-- Adds what Maven Central demands, and compares the API with the last release; .ci/release runs it. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <notimestamp>true</notimestamp>
+              <quiet>true</quiet>
+              <legacyMode>true</legacyMode>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>0.27.0</version>
+            <configuration>
+              <parameter>
+                <!-- These are the packages and classes whose compatibility docs/EMBEDDING.md promises. -->
+                <includes>
+                  <include>io.wgfabric.api</include>
+                  <include>io.wgfabric.test</include>
+                  <include>io.wgfabric.manager.EmbeddedManager*</include>
+                  <include>io.wgfabric.manager.ServerTls*</include>
+                  <include>io.wgfabric.manager.http</include>
+                  <include>io.wgfabric.javalin.http.FabricPlugin*</include>
+                  <include>io.wgfabric.core.EmbeddedFabric*</include>
+                  <include>io.wgfabric.core.Tenant*</include>
+                  <include>io.wgfabric.core.TokenIssuer*</include>
+                  <include>io.wgfabric.core.AuditVerifier*</include>
+                  <include>io.wgfabric.core.wire.NewToken*</include>
+                  <include>io.wgfabric.core.codec.Jackson2Module*</include>
+                  <include>io.wgfabric.core.codec.Jackson3Module*</include>
+                </includes>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <ignoreMissingClasses>true</ignoreMissingClasses>
+                <ignoreMissingOldVersion>true</ignoreMissingOldVersion>
+              </parameter>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <version>3.2.0</version>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- mvn -Pdist -pl dist -am package -DskipTests: makes the archive and the Debian package in dist/target. -->
     <profile>
       <id>dist</id>

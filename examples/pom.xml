@@ -10,24 +10,36 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>Applications that embed the library: in one process with no network, on disk, replicated, and as an HTTP service.</description>
+  <description>A shop for edge boxes that embeds the library, on the JDK's server and on Spring Boot.</description>
+
+  <properties>
+    <!-- Spring logs through commons-logging, which the library's own modules must not have. -->
+    <enforcer.skip>true</enforcer.skip>
+  </properties>
 
   <dependencies>
     <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-core</artifactId>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
+      <version>${spring-boot.version}</version>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
+      <artifactId>fabric-manager</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.javalin</groupId>
-      <artifactId>javalin</artifactId>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-test</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>simulation</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

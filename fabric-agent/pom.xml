@@ -10,7 +10,12 @@
   </parent>
 
   <artifactId>fabric-agent</artifactId>
+  <name>WireGuard Fabric Agent</name>
   <description>The agent on a node: join, verify, reconcile WireGuard interfaces, watch, rotate, heartbeat.</description>
+
+  <properties>
+    <module.name>io.wgfabric.agent</module.name>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -10,5 +10,10 @@
   </parent>
 
   <artifactId>fabric-api</artifactId>
+  <name>WireGuard Fabric API</name>
   <description>What an application sees: values, commands, events, rejections and the Fabric interface.</description>
+
+  <properties>
+    <module.name>io.wgfabric.api</module.name>
+  </properties>
 </project>

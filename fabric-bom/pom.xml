@@ -17,6 +17,18 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <url>https://wgfabric.io</url>
+  <developers>
+    <developer>
+      <name>The WireGuard Fabric authors</name>
+      <url>https://wgfabric.io</url>
+    </developer>
+  </developers>
+  <scm>
+    <connection>scm:git:https://github.com/wgfabric/wireguard-fabric.git</connection>
+    <developerConnection>scm:git:https://github.com/wgfabric/wireguard-fabric.git</developerConnection>
+    <url>https://github.com/wgfabric/wireguard-fabric</url>
+  </scm>
 
   <dependencyManagement>
     <dependencies>
@@ -38,6 +50,16 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-agent</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-manager</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-test</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -65,4 +87,31 @@
       </plugins>
     </pluginManagement>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <version>3.2.0</version>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

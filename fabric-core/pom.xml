@@ -10,7 +10,12 @@
   </parent>
 
   <artifactId>fabric-core</artifactId>
+  <name>WireGuard Fabric Core</name>
   <description>The pure state machine, codec, crypto, netmap, and an in-process log.</description>
+
+  <properties>
+    <module.name>io.wgfabric.core</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -20,6 +25,12 @@
     <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <!-- Jackson2Module is for applications that have this. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.pcollections</groupId>
@@ -39,13 +50,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-  </build>
 </project>

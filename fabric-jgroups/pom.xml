@@ -10,9 +10,11 @@
   </parent>
 
   <artifactId>fabric-jgroups</artifactId>
+  <name>WireGuard Fabric Replication</name>
   <description>The replicated log on JGroups and jgroups-raft.</description>
 
   <properties>
+    <module.name>io.wgfabric.jgroups</module.name>
     <jgroups.groups/>
     <jgroups.excludedGroups>lines</jgroups.excludedGroups>
   </properties>

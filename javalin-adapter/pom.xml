@@ -10,20 +10,17 @@
   </parent>
 
   <artifactId>javalin-adapter</artifactId>
-  <description>REST over TLS 1.3 and HTTP/2, the standalone server and the fabric command.</description>
+  <name>WireGuard Fabric Javalin Adapter</name>
+  <description>A manager in Javalin, over TLS 1.3 and HTTP/2: a plugin, the standalone server and the fabric command.</description>
+
+  <properties>
+    <module.name>io.wgfabric.javalin</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-jgroups</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-agent</artifactId>
+      <artifactId>fabric-manager</artifactId>
     </dependency>
     <dependency>
       <groupId>io.javalin</groupId>
@@ -38,10 +35,6 @@
       <artifactId>jetty-alpn-java-server</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.nayuki</groupId>
-      <artifactId>qrcodegen</artifactId>
-    </dependency>
-    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -49,13 +42,11 @@
       <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-    </dependency>
+    <!-- The fabric command logs through this; an application has a provider of its own. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>

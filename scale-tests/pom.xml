@@ -15,14 +15,18 @@
   <properties>
     <!-- Tags of the suites that run: none, unless a profile says so. -->
     <scale.groups/>
-    <!-- Histories of an hour are kept in memory. -->
-    <scale.heap>1g</scale.heap>
+    <!-- Histories of an hour are kept in memory. The second compiler would take the processors from the nodes. -->
+    <scale.java>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
     <!-- Each suite wants the machine to itself. -->
     <fabric.test.forks>1</fabric.test.forks>
     <scale.excludedGroups>agents | chaos | containers | dataplane | kernel | nat | runbook | scale | siege</scale.excludedGroups>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>simulation</artifactId>
@@ -68,7 +72,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>@{jacoco.argLine} -Xmx${scale.heap} -Djava.net.preferIPv4Stack=true</argLine>
+          <argLine>@{jacoco.argLine} ${scale.java} -Djava.net.preferIPv4Stack=true</argLine>
           <groups>${scale.groups}</groups>
           <excludedGroups>${scale.excludedGroups}</excludedGroups>
           <!-- The test kit itself removes what it makes, so that no helper image is fetched. -->
@@ -156,7 +160,7 @@
       <properties>
         <scale.groups>agents</scale.groups>
         <scale.excludedGroups/>
-        <scale.heap>4g</scale.heap>
+        <scale.java>-Xmx4g</scale.java>
         <maven.test.skip>false</maven.test.skip>
       </properties>
     </profile>
@@ -165,7 +169,7 @@
       <properties>
         <scale.groups>siege</scale.groups>
         <scale.excludedGroups/>
-        <scale.heap>4g</scale.heap>
+        <scale.java>-Xmx4g</scale.java>
         <maven.test.skip>false</maven.test.skip>
       </properties>
     </profile>

@@ -10,12 +10,22 @@
   </parent>
 
   <artifactId>simulation</artifactId>
+  <name>WireGuard Fabric Test Kit</name>
   <description>The test kit: simulated world, checker of histories, network-namespace lab, fabric lab, a fabric in containers.</description>
+
+  <properties>
+    <module.name>io.wgfabric.simulation</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>javalin-adapter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.testcontainers</groupId>

@@ -4,24 +4,29 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.core.wire.Version;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringBootVersion;
 
-/** The code in the documents is that of the examples, which are compiled and tested, and the BOM has what they name. */
+/** The programs in the documents compile and run, and the BOM has all that is published. */
 class GuideTest {
     private static final Path ROOT = Path.of("..");
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]*)</artifactId>");
+    private static final Pattern CLASS = Pattern.compile("public class (\\w+)");
     private static final Pattern MODULE = Pattern.compile("<module>([^<]*)</module>");
 
     /** Not published: the BOM itself, what is installed, and what only tests or shows. */
@@ -35,42 +40,48 @@ class GuideTest {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    /** Without indentation, which differs. */
+    /** The guide's servers need fixed ports, so they are only compiled here; {@code .ci/release} runs them. */
+    @Test
+    void programsCompileAndPrintWhatTheGuideSays(@TempDir Path folder) throws IOException {
+        List<String> arguments = new ArrayList<>(
+                List.of("-d", folder.toString(), "-proc:none", "-cp", System.getProperty("java.class.path")));
+        for (String program : blocks("docs/EMBEDDING.md", "java")) {
+            arguments.add(Files.writeString(folder.resolve(found(CLASS, program).get(0) + ".java"), program)
+                    .toString());
+        }
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
+        String path = folder + ":" + System.getProperty("java.class.path");
+        List<String> printed = Stream.of("Tour", "Yesterday")
+                .map(name -> Shell.require(Shell.words(
+                                        Path.of(System.getProperty("java.home"), "bin", "java"),
+                                        Jvm.QUICK,
+                                        "-cp",
+                                        path,
+                                        "shop." + name)
+                                .toArray(String[]::new))
+                        .out())
+                .toList();
+        assertEquals(blocks("docs/EMBEDDING.md", "text"), printed);
+    }
+
+    @Test
+    void theCodeOfReadmeIsThatOfTheGuide() throws IOException {
+        String guide = bare(String.join("", blocks("docs/EMBEDDING.md", "java")));
+        List<String> blocks = blocks("README.md", "java");
+        assertFalse(blocks.isEmpty());
+        blocks.forEach(block -> assertTrue(guide.contains(bare(block)), block));
+    }
+
+    /** Takes the indentation away, which differs. */
     private static String bare(String code) {
         return code.lines().map(String::strip).collect(Collectors.joining("\n", "\n", "\n"));
     }
 
-    private static String examples() throws IOException {
-        StringBuilder code = new StringBuilder();
-        try (Stream<Path> files = Files.walk(Path.of("src"))) {
-            for (Path file : files.filter(path -> path.toString().endsWith(".java"))
-                    .sorted()
-                    .toList()) {
-                code.append(bare(Files.readString(file)));
-            }
-        }
-        return code.toString();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"docs/EMBEDDING.md", "README.md"})
-    void codeIsThatOfTheExamples(String document) throws IOException {
-        String examples = examples();
-        List<String> blocks = blocks(document, "java");
-        assertFalse(blocks.isEmpty());
-        for (String block : blocks) {
-            assertTrue(examples.contains(bare(block)), "is in no example: " + block);
-        }
-    }
-
     @Test
-    void dependenciesAreThoseOfTheBom() throws IOException {
-        String bom = Files.readString(ROOT.resolve("fabric-bom/pom.xml"));
-        String named = String.join("", blocks("docs/EMBEDDING.md", "xml"));
-        assertTrue(named.contains("<artifactId>fabric-bom</artifactId>"), named);
-        assertTrue(Set.copyOf(found(ARTIFACT, bom)).containsAll(found(ARTIFACT, named)), named);
-        Matcher version = Pattern.compile("<version>[0-9].*</version>").matcher(bom);
-        assertTrue(version.find() && named.contains(version.group()), "another version");
+    void dependenciesHaveTheVersionsOfTheBuild() throws IOException {
+        List<String> versions =
+                found(Pattern.compile("<version>(.*)</version>"), String.join("", blocks("docs/EMBEDDING.md", "xml")));
+        assertEquals(Set.of(Version.text(), SpringBootVersion.getVersion()), Set.copyOf(versions));
     }
 
     @Test

@@ -15,14 +15,17 @@ import io.wgfabric.agent.wireguard.PacketFilter;
 import io.wgfabric.agent.wireguard.PlaneKey;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Address;
 import io.wgfabric.api.Gateways;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
 import io.wgfabric.api.Rotation;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.state.TenantRules;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -211,7 +214,21 @@ final class DesiredNetworks {
                 self.isHub() ? elsewhere : List.of(),
                 self.api() == null ? Set.of() : Set.of(HostRouting.port(self.api())),
                 Set.of(Signals.PORT, NameServer.PORT),
-                shared == null ? List.of() : shared.addresses());
+                shared == null ? List.of() : shared.addresses(),
+                isOfTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
+    }
+
+    /** A peer of a tenant does not even answer the echo requests of another. */
+    private static boolean isOfTenant(Member self) {
+        return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantRules.PREFIX));
+    }
+
+    private static List<Prefix> hubsAndManagers(Netmap netmap) {
+        return netmap.members().stream()
+                .filter(member -> member.isHub() || member.role() == Role.MGMT)
+                .flatMap(member -> member.addresses().stream())
+                .map(Address::toPrefix)
+                .toList();
     }
 
     /** Whether a node leads others to the internet. */

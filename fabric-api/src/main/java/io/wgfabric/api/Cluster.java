@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch grows when the cluster is recovered or restored, so that nodes refuse what managers of the dead epoch
  *     still say
- * @param level the level whose commands all managers understand; only grows, see {@link Command.RaiseLevel}
+ * @param level the level whose commands all managers understand; it only grows
  * @param caCertificate the certificate authority's certificate, DER; while another one follows it, the older one's
  * @param mesh null, as first written, for {@link MeshPolicy#FIRST}
  * @param preshared null, as first written, for {@link PresharedKeys#NEVER}

@@ -17,7 +17,11 @@ public sealed interface Event {
     /** The node's keys, endpoints, state or rotation changed. */
     record NodeChanged(NodeId node) implements Event {}
 
-    record NodeRemoved(NodeId node) implements Event {}
+    /** The node has left or was removed; {@link FabricView#removedNode} says which, and what it was. */
+    record NodeLeft(NodeId node) implements Event {}
+
+    /** A token has admitted a node. Only {@link Changes} have this event; it stands before that node's join. */
+    record TokenUsed(TokenId token, NodeId node) implements Event {}
 
     record RefusalRecorded() implements Event {}
 

@@ -1,5 +1,6 @@
 package io.wgfabric.api;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -10,7 +11,7 @@ public interface Fabric extends AutoCloseable {
 
     /**
      * Decides a command, in one order for the whole cluster. Completes with the decision once it is on the disks of a
-     * majority and visible in {@link #view()}, or exceptionally if the cluster cannot decide; then the same command
+     * majority and visible in {@link #view()}, or with {@link UnavailableException} if the cluster cannot decide; then the same command
      * under the same request id may be asked again, and takes effect once.
      */
     CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command);
@@ -20,6 +21,13 @@ public interface Fabric extends AutoCloseable {
 
     /** Returns a view that has everything acknowledged anywhere before this call, confirmed by a majority. */
     CompletionStage<FabricView> freshView();
+
+    /**
+     * Completes with what was decided after a cursor, as soon as there is anything: joins, departures and changes of
+     * nodes, and tokens that were made, used or revoked. One answer covers at most 1,000 decisions. Cancel the future to
+     * stop waiting; it fails with {@link UnavailableException} when the fabric is closed.
+     */
+    CompletableFuture<Changes> changesAfter(Cursor cursor);
 
     /**
      * Calls the listener after each change with the newest view; changes that come fast may be told in one call. One

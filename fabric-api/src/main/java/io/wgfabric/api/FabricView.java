@@ -70,7 +70,7 @@ public interface FabricView {
 
     Optional<Token> token(TokenId id);
 
-    /** Returns a public key of the cluster by name, see {@link Command.BootstrapCluster#publicKeys}. */
+    /** Returns a public key of the cluster by name: an X.509 SubjectPublicKeyInfo or certificate, DER. */
     Optional<Bytes> publicKey(String name);
 
     /** Returns a secret of the cluster by name: ciphertext, of use only to a manager that has the sealing key. */

@@ -2,7 +2,6 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Command.JoinNode;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
@@ -28,6 +27,7 @@ import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import java.lang.System.Logger;
@@ -90,11 +90,16 @@ public final class Admission {
 
     /**
      * Admits a node, or completes exceptionally with {@link RejectedException} if it is refused; then nothing was
-     * changed and no use was taken.
+     * changed and no use was taken. It returns at once: threads of the fabric do the cryptography.
      *
      * @param from the network address of the one who asks, for the audit chain
      */
     public CompletionStage<JoinAnswer> join(JoinRequest request, String from) {
+        return CompletableFuture.completedFuture(request)
+                .thenComposeAsync(asked -> verify(asked, from), fabric.workers());
+    }
+
+    private CompletionStage<JoinAnswer> verify(JoinRequest request, String from) {
         JoinTokens.Checked checked = keyring.tokens().verify(request.token());
         if (checked instanceof JoinTokens.Checked.Refused refused) {
             refusals.record("join", refused.rejection().reason(), from);

@@ -26,6 +26,7 @@ import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.DeviceRules;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Devices.DeviceConfig;
 import io.wgfabric.core.wire.Devices.DeviceImport;
 import io.wgfabric.core.wire.Devices.DeviceJoin;
@@ -110,7 +111,7 @@ public final class DeviceAdmission {
             if (shared(view) != null) {
                 return CompletableFuture.completedStage(view);
             }
-            Command.SetGateways first = command(view, new NewGateways(null, null, null, null));
+            InternalCommand.SetGateways first = command(view, new NewGateways(null, null, null, null));
             requireExit(exit, first.nodes().stream().flatMap(id -> view.node(id).stream()));
             return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), first)
                     .thenApply(outcome -> {
@@ -141,7 +142,8 @@ public final class DeviceAdmission {
                 Boolean.TRUE.equals(wish.sameSite()),
                 wish.ttlSeconds() == null ? null : Duration.ofSeconds(wish.ttlSeconds()),
                 seal(view, DeviceRules.secretOf(id), preshared));
-        Command command = new Command.AddDevice(token, device, view.sealing().generation());
+        Command command =
+                new InternalCommand.AddDevice(token, device, view.sealing().generation());
         // The asker's own id stays out of the audit chain: a repeat with it gets the pre-shared key.
         RequestId recorded = new RequestId("device:" + id);
         return fabric.rehearse(actor, recorded, command)
@@ -218,7 +220,7 @@ public final class DeviceAdmission {
                     .map(node -> node.keys().main())
                     .collect(Collectors.toSet());
             List<Prefix> pools = view.cluster().orElseThrow().pools();
-            return new Command.SetGateways(
+            return new InternalCommand.SetGateways(
                     shared,
                     nodes.stream().map(Node::id).toList(),
                     view.sealing().generation(),
@@ -262,12 +264,12 @@ public final class DeviceAdmission {
                 .thenApply(accepted -> list(fabric.view()));
     }
 
-    private Command.SetGateways command(FabricView view, NewGateways wish) {
+    private InternalCommand.SetGateways command(FabricView view, NewGateways wish) {
         Gateways before = shared(view);
         List<Node> nodes = chosen(view, wish);
         Bytes fresh = Bytes.of(Sealer.generateKey());
         PublicKey kept = before == null || Boolean.TRUE.equals(wish.newKey()) ? null : before.key();
-        return new Command.SetGateways(
+        return new InternalCommand.SetGateways(
                 settings(view, wish, nodes, kept == null ? publicKey(fresh) : kept, List.of()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealing().generation(),

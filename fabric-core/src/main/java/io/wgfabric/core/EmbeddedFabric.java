@@ -3,13 +3,13 @@ package io.wgfabric.core;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Rights;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
@@ -20,6 +20,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -37,17 +38,36 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RefusalLedger refusals = new RefusalLedger();
+    private final RefusalLedger refusals;
     private final TokenIssuer tokens;
     private final Admission admission;
 
-    private EmbeddedFabric(ReplicatedFabric fabric, Bytes sealingKey, InstantSource clock) {
+    /** Puts a fabric together from the parts of a manager. Applications get theirs from that manager, or from {@link #inMemory}. */
+    public EmbeddedFabric(
+            ReplicatedFabric fabric,
+            ClusterKeyring keyring,
+            NetmapPublisher netmaps,
+            RefusalLedger refusals,
+            Admission admission) {
         this.fabric = fabric;
-        Sealer sealer = new Sealer(sealingKey.toArray());
-        keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
-        netmaps = new NetmapPublisher(keyring::signer);
+        this.keyring = keyring;
+        this.netmaps = netmaps;
+        this.refusals = refusals;
+        this.admission = admission;
         tokens = new TokenIssuer(fabric, keyring);
-        admission = new Admission(fabric, keyring, netmaps, refusals, view -> sealingKey, clock, node -> false);
+    }
+
+    private static EmbeddedFabric of(ReplicatedFabric fabric, Bytes sealingKey) {
+        Sealer sealer = new Sealer(sealingKey.toArray());
+        ClusterKeyring keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
+        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        RefusalLedger refusals = new RefusalLedger();
+        return new EmbeddedFabric(
+                fabric,
+                keyring,
+                netmaps,
+                refusals,
+                new Admission(fabric, keyring, netmaps, refusals, view -> sealingKey, fabric.clock(), node -> false));
     }
 
     /** Makes a new fabric that lives as long as this process. */
@@ -64,7 +84,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Opens the fabric on a log; makes a new one if nobody has founded one on it. It blocks until the log has decided,
+     * Opens the fabric on a log of your own; makes a new one if nobody has founded one on it. It blocks until the log has decided,
      * and where the fabric is on other members, until it has come from them.
      *
      * @param pools the address pools of a new fabric; not looked at if there is one already
@@ -79,7 +99,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             if (isNew(fabric)) {
                 bootstrap(fabric, pools, sealingKey, clock);
             }
-            return new EmbeddedFabric(fabric, sealingKey, fabric.clock());
+            return of(fabric, sealingKey);
         } catch (RuntimeException e) {
             fabric.close();
             throw e;
@@ -132,7 +152,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             fabric.submit(
                             Actor.system("bootstrap"),
                             new RequestId("level:" + cluster),
-                            new Command.RaiseLevel(Levels.NEWEST))
+                            new InternalCommand.RaiseLevel(Levels.NEWEST))
                     .toCompletableFuture()
                     .join()
                     .orThrow();
@@ -144,6 +164,28 @@ public final class EmbeddedFabric implements AutoCloseable {
     /** Returns the fabric itself: commands, views and events. */
     public Fabric fabric() {
         return fabric;
+    }
+
+    /**
+     * Returns the tenant of this name; it comes into being with its first token.
+     *
+     * @throws IllegalArgumentException unless the name is 1 to 56 characters of {@code A-Z a-z 0-9 . _ -}
+     */
+    public Tenant tenant(String name) {
+        return new Tenant(fabric, tokens, name);
+    }
+
+    /** Asks the application's rights about changes from now on. Refusals are counted in {@link #refusals}. */
+    public void ask(Rights rights) {
+        fabric.ask(attempt -> rights.allow(attempt).thenApply(allowed -> {
+            if (!allowed) {
+                refusals.record(
+                        attempt.action(),
+                        Rejection.Reason.NOT_ALLOWED,
+                        attempt.actor().from());
+            }
+            return allowed;
+        }));
     }
 
     /** Returns the issuer that issues join tokens. */

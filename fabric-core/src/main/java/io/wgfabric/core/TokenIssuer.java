@@ -2,8 +2,6 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command.CreateToken;
-import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
@@ -13,6 +11,8 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
 import io.wgfabric.core.wire.NewToken;
 import java.util.List;
 import java.util.Objects;
@@ -30,10 +30,10 @@ public final class TokenIssuer {
         }
     }
 
-    private final Fabric fabric;
+    private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
 
-    public TokenIssuer(Fabric fabric, ClusterKeyring keyring) {
+    public TokenIssuer(ReplicatedFabric fabric, ClusterKeyring keyring) {
         this.fabric = fabric;
         this.keyring = keyring;
     }
@@ -49,12 +49,15 @@ public final class TokenIssuer {
         } catch (RejectedException e) {
             return CompletableFuture.failedStage(e);
         }
-        return fabric.submit(actor, request, command).thenApply(outcome -> {
-            outcome.orThrow();
-            FabricView view = fabric.view();
-            Token token = view.token(id).orElseThrow();
-            return new Issued(token, sign(view, token));
-        });
+        return fabric.submit(actor, request, command)
+                .thenApplyAsync(
+                        outcome -> {
+                            outcome.orThrow();
+                            FabricView view = fabric.view();
+                            Token token = view.token(id).orElseThrow();
+                            return new Issued(token, sign(view, token));
+                        },
+                        fabric.workers());
     }
 
     private String sign(FabricView view, Token token) {

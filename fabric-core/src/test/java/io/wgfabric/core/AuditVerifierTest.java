@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.InternalCommand;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ class AuditVerifierTest {
                     .submit(
                             Actor.system("test"),
                             new RequestId("r" + i),
-                            new Command.RecordRefusal("join", Rejection.Reason.TOKEN_EXPIRED, 1))
+                            new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_EXPIRED, 1))
                     .toCompletableFuture()
                     .join();
         }

@@ -35,6 +35,7 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -370,7 +371,7 @@ class EmbeddedFabricTest {
     }
 
     private void publish(JoinAnswer node, Plane plane) {
-        submit(new Command.PublishKey(node.node().id(), plane, randomKey()));
+        submit(new InternalCommand.PublishKey(node.node().id(), plane, randomKey()));
     }
 
     private void submit(Command command) {
@@ -395,7 +396,7 @@ class EmbeddedFabricTest {
                         .submit(
                                 APPLICATION,
                                 new RequestId("r" + i),
-                                new Command.RecordRefusal("join", Reason.TOKEN_EXPIRED, 1))
+                                new InternalCommand.RecordRefusal("join", Reason.TOKEN_EXPIRED, 1))
                         .toCompletableFuture()
                         .join();
             }

@@ -19,6 +19,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -98,13 +99,13 @@ class ForwardedOnceTest {
     }
 
     private static CompletableFuture<Outcome> create(ReplicatedFabric fabric, int number) {
-        Command command = new Command.CreateToken(
+        Command command = new InternalCommand.CreateToken(
                 TokenId.of(number), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
         return fabric.submit(SYSTEM, new RequestId("create-" + number), command).toCompletableFuture();
     }
 
     private static Command bootstrap() {
-        return new Command.BootstrapCluster(
+        return new InternalCommand.BootstrapCluster(
                 ClusterId.of(1),
                 List.of(Prefix.parse("10.0.0.0/16")),
                 Bytes.of(new byte[] {1}),

@@ -4,11 +4,12 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.cli.FabricCommand;
 import io.wgfabric.javalin.cli.Start;
-import io.wgfabric.javalin.server.AgentMesh;
-import io.wgfabric.javalin.server.Environment;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.LogOpener;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.AgentMesh;
+import io.wgfabric.manager.server.Environment;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.Settings;
 import io.wgfabric.simulation.machine.Trees;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,7 +33,14 @@ import picocli.CommandLine;
  */
 public final class Rehearsal {
     private static final List<String> MODULES = List.of(
-            "fabric-api", "fabric-core", "fabric-jgroups", "fabric-agent", "javalin-adapter", "jose4j", "picocli");
+            "fabric-api",
+            "fabric-core",
+            "fabric-jgroups",
+            "fabric-agent",
+            "fabric-manager",
+            "javalin-adapter",
+            "jose4j",
+            "picocli");
 
     private Rehearsal() {}
 
@@ -57,8 +65,8 @@ public final class Rehearsal {
     private static void rehearse(Path folder, @Nullable String agentClasses) throws IOException, InterruptedException {
         Path data = folder.resolve("m1");
         Settings settings = settings(freePort(), freePort());
-        Environment environment =
-                new Environment(LogOpener::jgroups, new AgentMesh(), InstantSource.system(), progress -> {});
+        Environment environment = new Environment(
+                RestServer.FRONT, LogOpener::jgroups, new AgentMesh(), InstantSource.system(), progress -> {});
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));
         try (FabricServer server = FabricServer.init(data, settings, pools, environment)) {
             String name = server.self().name().text();

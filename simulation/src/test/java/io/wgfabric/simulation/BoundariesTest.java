@@ -42,6 +42,7 @@ final class BoundariesTest {
                 .resideInAnyPackage(
                         "io.wgfabric.jgroups..",
                         "io.wgfabric.agent..",
+                        "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
                         "io.wgfabric.simulation..",
                         "org.jgroups..",
@@ -58,7 +59,11 @@ final class BoundariesTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        "io.wgfabric.agent..", "io.wgfabric.javalin..", "io.wgfabric.simulation..", "io.javalin..")
+                        "io.wgfabric.agent..",
+                        "io.wgfabric.manager..",
+                        "io.wgfabric.javalin..",
+                        "io.wgfabric.simulation..",
+                        "io.javalin..")
                 .check(fabric);
     }
 
@@ -71,11 +76,23 @@ final class BoundariesTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "io.wgfabric.jgroups..",
+                        "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
                         "io.wgfabric.simulation..",
                         "org.jgroups..",
                         "io.javalin..",
                         "org.eclipse.jetty..")
+                .check(fabric);
+    }
+
+    @Test
+    void theManagerKnowsNoFramework() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.wgfabric.manager..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.wgfabric.javalin..", "io.javalin..", "org.eclipse.jetty..", "picocli..")
                 .check(fabric);
     }
 
@@ -97,7 +114,11 @@ final class BoundariesTest {
                 .resideInAnyPackage("..simulation.machine..", "..simulation.netns..", "..simulation.containers..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.wgfabric.simulation.lab..", "io.wgfabric.javalin..", "io.wgfabric.agent..")
+                .resideInAnyPackage(
+                        "io.wgfabric.simulation.lab..",
+                        "io.wgfabric.manager..",
+                        "io.wgfabric.javalin..",
+                        "io.wgfabric.agent..")
                 .check(fabric);
     }
 

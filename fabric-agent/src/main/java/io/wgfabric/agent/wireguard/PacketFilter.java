@@ -40,6 +40,7 @@ public final class PacketFilter {
      * @param services the TCP ports at which this node serves the fabric itself
      * @param signals the UDP ports at which nodes tell each other of dead ways, and ask for names
      * @param shared the addresses that this node has as a gateway, where devices ask for names
+     * @param known the only sources of the fabric's own packets, such as echo requests; null for all nodes
      */
     public record Scope(
             List<FilterRule> rules,
@@ -48,7 +49,8 @@ public final class PacketFilter {
             List<Prefix> elsewhere,
             Set<Integer> services,
             Set<Integer> signals,
-            List<Address> shared) {}
+            List<Address> shared,
+            @Nullable List<Prefix> known) {}
 
     /** @param names the names of the interfaces of both planes */
     public PacketFilter(Firewall firewall, String interfaceName, Set<String> names) {

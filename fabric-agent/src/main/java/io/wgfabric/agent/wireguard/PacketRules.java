@@ -52,13 +52,7 @@ final class PacketRules {
     }
 
     private String text(PacketFilter.Scope wanted, String interfaces) {
-        StringBuilder itself = new StringBuilder(OF_THE_FABRIC);
-        itself.append("    udp dport ")
-                .append(braces(new TreeSet<>(wanted.signals())))
-                .append(" accept\n");
-        if (!wanted.services().isEmpty()) {
-            itself.append("    tcp dport ").append(braces(wanted.services())).append(" accept\n");
-        }
+        StringBuilder itself = ofTheFabric(wanted);
         Map<List<Prefix>, List<FilterRule>> beyond = new LinkedHashMap<>();
         List<FilterRule> own = new ArrayList<>();
         for (FilterRule rule : wanted.rules()) {
@@ -100,6 +94,25 @@ final class PacketRules {
         return definitions.append(chains).toString();
     }
 
+    /** Returns the rules that let in the fabric's own packets, whatever the policy says. */
+    private StringBuilder ofTheFabric(PacketFilter.Scope wanted) {
+        StringBuilder rules = new StringBuilder(OF_THE_FABRIC);
+        rules.append("    udp dport ")
+                .append(braces(new TreeSet<>(wanted.signals())))
+                .append(" accept\n");
+        if (!wanted.services().isEmpty()) {
+            rules.append("    tcp dport ").append(braces(wanted.services())).append(" accept\n");
+        }
+        List<Prefix> known = wanted.known();
+        if (known == null) {
+            return rules;
+        }
+        chain("fabric", rules);
+        StringBuilder jumps = new StringBuilder();
+        match(jumps, "saddr", known, "jump fabric");
+        return jumps;
+    }
+
     /** Begins a chain that looks at the packets from the fabric that are no answers. */
     private static StringBuilder hook(String name, String interfaces) {
         return new StringBuilder("    type filter hook " + name + " priority mangle; policy accept;\n    iifname != "
@@ -111,10 +124,14 @@ final class PacketRules {
     }
 
     private void to(StringBuilder rules, List<Prefix> networks, String verdict) {
+        match(rules, "daddr", networks, verdict);
+    }
+
+    private void match(StringBuilder rules, String field, List<Prefix> networks, String verdict) {
         for (boolean v4 : new boolean[] {true, false}) {
             String set = set(networks, v4);
             if (!set.isEmpty()) {
-                rules.append("    ").append(family(v4)).append(" daddr ").append(set);
+                rules.append("    " + family(v4) + " " + field + " " + set);
                 rules.append(' ').append(verdict).append('\n');
             }
         }

@@ -29,7 +29,7 @@ class PacketFilterSpeed {
         }
         rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(Ports.parse("tcp/" + PORT))));
         return new PacketFilter.Scope(
-                rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of());
+                rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), null);
     }
 
     @Test

@@ -27,7 +27,14 @@ class PacketFilterTest {
 
     private static PacketFilter.Scope scope(Lab.Node node, FilterRule... rules) {
         return new PacketFilter.Scope(
-                List.of(rules), List.of(node.v4, node.v6), node.behind, POOLS, Set.of(7443), Set.of(51_819), List.of());
+                List.of(rules),
+                List.of(node.v4, node.v6),
+                node.behind,
+                POOLS,
+                Set.of(7443),
+                Set.of(51_819),
+                List.of(),
+                null);
     }
 
     private static FilterRule from(Lab.Node node, String... ports) {
@@ -117,8 +124,22 @@ class PacketFilterTest {
             assertTrue(reaches(web, db.v4, 5432));
 
             filter.keep(new PacketFilter.Scope(
-                    List.of(), List.of(db.v4), List.of(), db.behind, Set.of(), Set.of(51_819), List.of()));
+                    List.of(), List.of(db.v4), List.of(), db.behind, Set.of(), Set.of(51_819), List.of(), null));
             assertFalse(reaches(laptop, PRINTER, 22), "its own address in a network that it only relays to");
+
+            filter.keep(new PacketFilter.Scope(
+                    List.of(),
+                    List.of(db.v4, db.v6),
+                    List.of(),
+                    List.of(),
+                    Set.of(),
+                    Set.of(51_819),
+                    List.of(),
+                    List.of(web.v4.toPrefix(), web.v6.toPrefix())));
+            for (Address address : List.of(db.v4, db.v6)) {
+                assertEquals(0, web.lostOf(1, address), "its hub watches the way");
+                assertEquals(1, laptop.lostOf(1, address), "another tenant gets no echo");
+            }
 
             filter.keep(null);
             assertTrue(reaches(laptop, db.v4, 22), "no policy: all is open");

@@ -110,7 +110,8 @@ class RandomFiltersTest {
                                     List.of(),
                                     Set.of(SERVICE),
                                     Set.of(51_819),
-                                    List.of())));
+                                    List.of(),
+                                    null)));
                     StringBuilder question = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {

@@ -3,6 +3,7 @@ package io.wgfabric.core.codec;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -75,6 +76,7 @@ public final class Records {
             new Text<>(NodeName.class, NodeName::parse),
             new Text<>(PairReport.class, PairReport::parse),
             new Text<>(Selector.class, Selector::parse),
+            new Text<>(Cursor.class, Cursor::parse),
             new Text<>(Ports.class, Ports::parse),
             new Text<>(
                     Bytes.class,

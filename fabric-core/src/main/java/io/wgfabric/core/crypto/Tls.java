@@ -6,6 +6,7 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,7 @@ public final class Tls {
     }
 
     /** Makes a context that shows at each handshake the certificate that {@code shown} has then. */
-    public static SSLContext context(ShownCertificate shown, X509ExtendedTrustManager trust) {
+    public static SSLContext context(X509ExtendedKeyManager shown, X509ExtendedTrustManager trust) {
         return context(new KeyManager[] {shown}, trust);
     }
 

@@ -1,9 +1,10 @@
 package io.wgfabric.core.log;
 
+import io.wgfabric.api.UnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /** A log could not do what was asked. The message is one line for an operator. */
-public final class LogException extends RuntimeException {
+public final class LogException extends UnavailableException {
     private static final long serialVersionUID = 1L;
 
     /** The knowledge of whether the command was applied. */
@@ -14,12 +15,10 @@ public final class LogException extends RuntimeException {
         UNKNOWN
     }
 
-    private final Outcome outcome;
     private final boolean withoutMajority;
 
     private LogException(Outcome outcome, String message, @Nullable Throwable cause, boolean withoutMajority) {
-        super(message, cause);
-        this.outcome = outcome;
+        super(message, outcome == Outcome.UNKNOWN, cause);
         this.withoutMajority = withoutMajority;
     }
 
@@ -40,7 +39,7 @@ public final class LogException extends RuntimeException {
     }
 
     public Outcome outcome() {
-        return outcome;
+        return isInDoubt() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
     }
 
     /** Whether the command was refused since there is no majority, so that to repeat it soon is no use. */

@@ -6,6 +6,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import java.time.Duration;
@@ -83,7 +84,7 @@ public final class Failover {
                 .flatMap(List::stream)
                 .distinct()
                 .forEach(network -> successor(network)
-                        .ifPresent(router -> commands.add(new Command.UseRouter(router.id(), network))));
+                        .ifPresent(router -> commands.add(new InternalCommand.UseRouter(router.id(), network))));
         for (NodeId gateway : livingGateways()) {
             List<NodeId> arrived = view.nodes().stream()
                     .filter(node -> !gateway.equals(node.routes().gateway())
@@ -93,7 +94,7 @@ public final class Failover {
                     .map(Node::id)
                     .toList();
             if (!arrived.isEmpty()) {
-                commands.add(new Command.MoveDevices(gateway, arrived));
+                commands.add(new InternalCommand.MoveDevices(gateway, arrived));
             }
         }
         return commands;

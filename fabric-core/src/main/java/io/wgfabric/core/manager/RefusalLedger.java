@@ -1,12 +1,12 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Actor;
-import io.wgfabric.api.Command.RecordRefusal;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.RecordRefusal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -99,11 +99,14 @@ public final class Drift {
             // This manager lags behind, and cannot tell whether the node is right.
             return;
         }
+        // Managers look at different moments, so the node may have the newest configuration under an earlier revision.
+        boolean ofEpoch = has.epoch() == published.edition().epoch();
+        boolean newest = ofEpoch && digest.equals(published.digest());
         Optional<Bytes> right =
-                has.epoch() == published.edition().epoch() ? published.digestAt(has.revision()) : Optional.empty();
+                newest ? Optional.of(digest) : ofEpoch ? published.digestAt(has.revision()) : Optional.empty();
         if (right.isPresent() && !right.get().equals(digest)) {
             differs(source, "it has another configuration of " + has + " than this manager", now);
-        } else if (has.isBefore(due)) {
+        } else if (!newest && has.isBefore(due)) {
             differs(source, "it has " + has + ", and should have " + due + " by now", now);
         } else if (right.isPresent()) {
             Difference over = differences.remove(source);

@@ -1,8 +1,10 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Actor;
+import io.wgfabric.api.Changes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
@@ -10,12 +12,15 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Rights;
+import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.presence.SteadyClock;
+import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.state.Machine;
@@ -29,11 +34,16 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -57,26 +67,48 @@ public final class ReplicatedFabric implements Fabric {
     private final int supportedLevel;
     private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
+    private final ThreadPoolExecutor workers;
+
+    /** The callers of {@link #changesAfter} that wait. */
+    private final Set<Runnable> feeds = ConcurrentHashMap.newKeySet();
+
     private final AtomicBoolean notifying = new AtomicBoolean();
     /** The number of nodes, tokens and remembered answers from which on a digest at each revision is too much work. */
     private static final int MUCH = 5_000;
 
     private static final int CHECKPOINT = 1_000;
 
+    /** The most tasks that wait for a worker; beyond them, callers do their work themselves and so slow down. */
+    private static final int MAX_WAITING = 10_000;
+
     private volatile State state = State.empty();
     private volatile @Nullable State checkpoint;
     private volatile @Nullable Throwable halted;
+    private volatile @Nullable Rights rights;
+    private volatile boolean closed;
     private volatile BiConsumer<String, byte[]> datagrams = (sender, datagram) -> {};
 
     private ReplicatedFabric(Log log, InstantSource clock, int supportedLevel) {
         this.log = log;
         this.clock = new ClusterClock(clock, new SteadyClock(clock), log);
         this.supportedLevel = supportedLevel;
-        notifier = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "fabric-watch");
-            thread.setDaemon(true);
-            return thread;
-        });
+        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
+        int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
+        workers = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(MAX_WAITING),
+                task -> daemon(task, "fabric-work"),
+                (task, pool) -> task.run());
+        workers.allowCoreThreadTimeOut(true);
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
     }
 
     /** Starts the log and returns once what it has stored is applied. The fabric closes the log. */
@@ -142,6 +174,37 @@ public final class ReplicatedFabric implements Fabric {
 
     @Override
     public CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command) {
+        Rights asked = rights;
+        Rights.Attempt attempt = asked == null ? null : CommandRegistry.attempt(view(), actor, command);
+        if (asked == null || attempt == null) {
+            return propose(actor, request, command);
+        }
+        return CompletableFuture.completedFuture(attempt)
+                .thenCompose(asked::allow)
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    LOGGER.log(Level.WARNING, "the application's rights gave no answer", failure);
+                    throw new LogException(
+                            LogException.Outcome.NOT_APPLIED, "the application's rights gave no answer", failure);
+                })
+                .thenCompose(allowed -> allowed
+                        ? propose(actor, request, command)
+                        : CompletableFuture.completedFuture(new Outcome.Rejected(
+                                state.revision(),
+                                new Rejection(Reason.NOT_ALLOWED, "the application does not allow this"))));
+    }
+
+    /** Asks these rights from now on, before this process proposes a command. */
+    public void ask(Rights application) {
+        rights = application;
+    }
+
+    /** Returns the threads for cryptography and encoding, which neither callers nor the log shall do; tasks must not block. */
+    public Executor workers() {
+        return workers;
+    }
+
+    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
@@ -249,6 +312,21 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     @Override
+    public CompletableFuture<Changes> changesAfter(Cursor cursor) {
+        CompletableFuture<Changes> changes = new CompletableFuture<>();
+        Runnable look = () -> {
+            ChangeFeed.after(state, cursor).ifPresent(changes::complete);
+            if (closed) {
+                changes.completeExceptionally(new UnavailableException("this fabric is closed", false, null));
+            }
+        };
+        feeds.add(look);
+        var unused = changes.whenComplete((done, failure) -> feeds.remove(look));
+        workers.execute(look);
+        return changes;
+    }
+
+    @Override
     public Subscription watch(Consumer<FabricView> listener) {
         watchers.add(listener);
         return () -> watchers.remove(listener);
@@ -258,13 +336,19 @@ public final class ReplicatedFabric implements Fabric {
     public void close() {
         log.close();
         notifier.shutdownNow();
+        closed = true;
+        feeds.forEach(workers::execute);
+        workers.shutdown();
     }
 
     /** Tells the watchers of a change: one notification runs at a time, and shows whatever is newest when it runs. */
     private void changed() {
-        if (!watchers.isEmpty() && notifying.compareAndSet(false, true) && !notifier.isShutdown()) {
+        if (!(watchers.isEmpty() && feeds.isEmpty())
+                && notifying.compareAndSet(false, true)
+                && !notifier.isShutdown()) {
             notifier.execute(() -> {
                 notifying.set(false);
+                feeds.forEach(workers::execute);
                 FabricView view = view();
                 for (Consumer<FabricView> watcher : watchers) {
                     try {

@@ -6,12 +6,20 @@ import static io.wgfabric.core.state.Permissions.Need.operatorsOrSelf;
 import static io.wgfabric.core.state.Permissions.Need.self;
 import static io.wgfabric.core.state.Permissions.Need.system;
 
+import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
+import io.wgfabric.api.Rights;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.Permissions.Need;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,18 +35,18 @@ public final class CommandRegistry {
             kind(
                     "bootstrap-cluster/1",
                     1,
-                    Command.BootstrapCluster.class,
+                    InternalCommand.BootstrapCluster.class,
                     c -> system(c.cluster()),
                     ClusterRules::bootstrap),
-            kind("create-token/1", 1, Command.CreateToken.class, c -> operators(c.token()), TokenRules::create),
+            kind("create-token/1", 1, InternalCommand.CreateToken.class, c -> operators(c.token()), TokenRules::create),
             kind("revoke-token/1", 1, Command.RevokeToken.class, c -> operators(c.token()), TokenRules::revoke),
             kind(
                     "join-node/1",
                     1,
-                    Command.JoinNode.class,
+                    InternalCommand.JoinNode.class,
                     c -> new Need(c.node(), null, false, true),
                     (draft, envelope, c) -> JoinRules.join(draft, envelope.actor(), c)),
-            kind("update-node/1", 1, Command.UpdateNode.class, c -> self(c.node()), NodeRules::update),
+            kind("update-node/1", 1, InternalCommand.UpdateNode.class, c -> self(c.node()), NodeRules::update),
             kind("remove-node/1", 1, Command.RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeRules::remove),
             kind(
                     "quarantine-node/1",
@@ -53,25 +61,35 @@ public final class CommandRegistry {
                     Command.RotateNodeKey.class,
                     c -> operatorsOrSelf(c.node()),
                     RotationRules::rotate),
-            kind("publish-key/1", 1, Command.PublishKey.class, c -> self(c.node()), RotationRules::publish),
-            kind("advance-rotation/1", 1, Command.AdvanceRotation.class, c -> system(c.node()), RotationRules::advance),
+            kind("publish-key/1", 1, InternalCommand.PublishKey.class, c -> self(c.node()), RotationRules::publish),
+            kind(
+                    "advance-rotation/1",
+                    1,
+                    InternalCommand.AdvanceRotation.class,
+                    c -> system(c.node()),
+                    RotationRules::advance),
             kind(
                     "record-refusal/1",
                     1,
-                    Command.RecordRefusal.class,
+                    InternalCommand.RecordRefusal.class,
                     c -> system(c.subject()),
                     Permissions::recordRefusal),
-            kind("raise-level/1", 1, Command.RaiseLevel.class, c -> system("level " + c.level()), LevelRules::raise),
+            kind(
+                    "raise-level/1",
+                    1,
+                    InternalCommand.RaiseLevel.class,
+                    c -> system("level " + c.level()),
+                    LevelRules::raise),
             kind(
                     "recover-cluster/1",
                     1,
-                    Command.RecoverCluster.class,
+                    InternalCommand.RecoverCluster.class,
                     c -> new Need(c.survivor(), null, false, false, Operator.Access.OPERATOR, false, true),
                     ClusterRules::recover),
             kind(
                     "rotate-sealing-key/1",
                     2,
-                    Command.RotateSealingKey.class,
+                    InternalCommand.RotateSealingKey.class,
                     c -> admins("generation " + c.generation()),
                     SealingRules::rotate),
             kind("add-pool/1", 2, Command.AddPool.class, c -> admins(c.pool()), AddressRules::addPool),
@@ -100,17 +118,22 @@ public final class CommandRegistry {
                     c -> admins(c.operator()),
                     OperatorRules::revoke),
             kind("approve-node/1", 2, Command.ApproveNode.class, c -> operators(c.node()), ApprovalRules::approve),
-            kind("end-quarantine/1", 2, Command.EndQuarantine.class, c -> system(c.node()), QuarantineRules::end),
+            kind(
+                    "end-quarantine/1",
+                    2,
+                    InternalCommand.EndQuarantine.class,
+                    c -> system(c.node()),
+                    QuarantineRules::end),
             kind(
                     "rotate-signing-key/1",
                     2,
-                    Command.RotateSigningKey.class,
+                    InternalCommand.RotateSigningKey.class,
                     c -> admins(SigningRules.subject(c.key(), c.generation())),
                     SigningRules::rotate),
             kind(
                     "use-signing-key/1",
                     2,
-                    Command.UseSigningKey.class,
+                    InternalCommand.UseSigningKey.class,
                     c -> system(SigningRules.subject(c.key(), c.generation())),
                     SigningRules::use),
             kind(
@@ -123,11 +146,11 @@ public final class CommandRegistry {
             kind(
                     "set-preshared-keys/1",
                     2,
-                    Command.SetPresharedKeys.class,
+                    InternalCommand.SetPresharedKeys.class,
                     c -> admins("pre-shared keys"),
                     PresharedKeyRules::set),
             kind("set-hub/1", 2, Command.SetHub.class, c -> operators(c.node()), MeshRules::setHub),
-            kind("offer-routes/1", 2, Command.OfferRoutes.class, c -> self(c.node()), MeshRules::offer),
+            kind("offer-routes/1", 2, InternalCommand.OfferRoutes.class, c -> self(c.node()), MeshRules::offer),
             kind("approve-routes/1", 2, Command.ApproveRoutes.class, c -> operators(c.node()), MeshRules::approve),
             kind(
                     "set-time/1",
@@ -146,20 +169,21 @@ public final class CommandRegistry {
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsRules::change),
             kind("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsRules::setUpstream),
-            kind("use-router/1", 7, Command.UseRouter.class, c -> system(c.node()), MeshRules::use),
+            kind("use-router/1", 7, InternalCommand.UseRouter.class, c -> system(c.node()), MeshRules::use),
             kind(
                     "set-gateways/1",
                     7,
-                    Command.SetGateways.class,
+                    InternalCommand.SetGateways.class,
                     c -> admins("gateways").orOfManagers(),
                     DeviceRules::setGateways),
             kind(
                     "add-device/1",
                     7,
-                    Command.AddDevice.class,
+                    InternalCommand.AddDevice.class,
                     c -> new Need(c.device().id(), null, true, true),
                     DeviceRules::add),
-            kind("move-devices/1", 7, Command.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move));
+            kind("move-devices/1", 7, InternalCommand.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move),
+            kind("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantRules::add));
 
     private static final Map<Class<?>, Kind<?>> BY_TYPE =
             KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));
@@ -167,7 +191,9 @@ public final class CommandRegistry {
             KINDS.stream().collect(Collectors.toMap(Kind::tag, kind -> kind));
 
     static {
-        Stream.of(Command.class.getPermittedSubclasses())
+        Stream.of(Command.class, InternalCommand.class)
+                .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                .filter(Class::isRecord)
                 .filter(type -> !BY_TYPE.containsKey(type))
                 .findFirst()
                 .ifPresent(type -> {
@@ -217,6 +243,34 @@ public final class CommandRegistry {
 
     static Verdict decide(Draft draft, Envelope envelope) {
         return of(envelope.command()).decide(draft, envelope);
+    }
+
+    /** Returns what an application's rights are asked about a command; null if they are not asked. */
+    public static Rights.@Nullable Attempt attempt(FabricView view, Actor actor, Command command) {
+        Object subject = need(command).subject();
+        if (actor.kind() == Actor.Kind.SYSTEM
+                || (subject instanceof NodeId && subject.toString().equals(actor.id()))
+                || (command instanceof InternalCommand.JoinNode join && join.role() == Role.MGMT)) {
+            return null;
+        }
+        Set<String> tags = new TreeSet<>();
+        if (subject instanceof NodeId node) {
+            view.node(node).ifPresent(known -> tags.addAll(known.tags()));
+        }
+        String token = actor.kind() == Actor.Kind.TOKEN ? actor.id() : subject.toString();
+        if (TokenId.isValid(token)) {
+            view.token(new TokenId(token)).ifPresent(known -> tags.addAll(known.tags()));
+        }
+        if (command instanceof InternalCommand.CreateToken create) {
+            tags.addAll(create.tags());
+        } else if (command instanceof Command.TagNode tag) {
+            tags.addAll(tag.tags());
+        } else if (command instanceof InternalCommand.AddDevice add) {
+            tags.addAll(add.device().tags());
+        } else if (command instanceof InternalCommand.AddTenant tenant) {
+            tags.add(tenant.tag());
+        }
+        return new Rights.Attempt(actor, name(command), subject.toString(), tags);
     }
 
     /** Returns the stable name for the audit chain, such as {@code create-token}. */

@@ -41,7 +41,7 @@ public final class DeviceRules {
         return "device-key-" + device;
     }
 
-    static Verdict setGateways(Draft draft, Command.SetGateways command) {
+    static Verdict setGateways(Draft draft, InternalCommand.SetGateways command) {
         String wrong = refusalOf(draft, command);
         if (wrong != null) {
             return Verdict.refused(SUBJECT, Reason.INVALID, wrong);
@@ -64,7 +64,7 @@ public final class DeviceRules {
             }
         }
         for (Device device : command.devices()) {
-            Verdict added = add(draft, new Command.AddDevice(null, device, command.sealing()));
+            Verdict added = add(draft, new InternalCommand.AddDevice(null, device, command.sealing()));
             if (added.rejection() != null) {
                 return added;
             }
@@ -82,7 +82,7 @@ public final class DeviceRules {
         return draft.cluster == null ? null : draft.cluster.gateways();
     }
 
-    private static @Nullable String refusalOf(Draft draft, Command.SetGateways command) {
+    private static @Nullable String refusalOf(Draft draft, InternalCommand.SetGateways command) {
         if (command.nodes().size() > Limits.GATEWAYS) {
             return "a cluster has at most " + Limits.GATEWAYS + " gateways";
         }
@@ -157,7 +157,7 @@ public final class DeviceRules {
         return null;
     }
 
-    static Verdict add(Draft draft, Command.AddDevice command) {
+    static Verdict add(Draft draft, InternalCommand.AddDevice command) {
         Device device = command.device();
         NodeId id = device.id();
         NodeKeys keys = new NodeKeys(device.key(), device.key());
@@ -197,7 +197,7 @@ public final class DeviceRules {
         return routed.rejection() == null ? Verdict.accepted(id, detail + ", routes " + device.routes()) : routed;
     }
 
-    private static @Nullable Verdict refusalOfToken(Draft draft, Command.AddDevice command) {
+    private static @Nullable Verdict refusalOfToken(Draft draft, InternalCommand.AddDevice command) {
         TokenId token = command.token();
         Device device = command.device();
         boolean plain = device.routes().isEmpty() && device.addresses().isEmpty();
@@ -257,7 +257,7 @@ public final class DeviceRules {
                 .orElse(null);
     }
 
-    static Verdict move(Draft draft, Command.MoveDevices command) {
+    static Verdict move(Draft draft, InternalCommand.MoveDevices command) {
         Node gateway = draft.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
             return Verdict.refused(command.gateway(), Reason.NODE_WRONG_STATE, "this node is no gateway now");

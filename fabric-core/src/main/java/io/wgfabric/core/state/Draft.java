@@ -126,7 +126,7 @@ final class Draft {
             rememberRemoved(node.id());
         }
         removedNodes = removedNodes.plus(new RemovedNode(node, time, cause, actor));
-        events.add(new Event.NodeRemoved(node.id()));
+        events.add(new Event.NodeLeft(node.id()));
     }
 
     /**

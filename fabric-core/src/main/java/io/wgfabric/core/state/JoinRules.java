@@ -2,7 +2,6 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Command.JoinNode;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -12,6 +11,7 @@ import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

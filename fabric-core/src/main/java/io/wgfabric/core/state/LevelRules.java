@@ -51,7 +51,7 @@ final class LevelRules {
                         + services.supports() + "; install a newer version");
     }
 
-    static Verdict raise(Draft draft, Command.RaiseLevel command) {
+    static Verdict raise(Draft draft, InternalCommand.RaiseLevel command) {
         Cluster cluster = draft.cluster;
         if (cluster == null || command.level() <= cluster.level()) {
             return Verdict.refused(

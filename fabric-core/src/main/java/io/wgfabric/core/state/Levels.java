@@ -14,6 +14,7 @@ package io.wgfabric.core.state;
  *       admin.
  *   <li>6: private domains have name servers of their own.
  *   <li>7: devices and their gateways; several routers for one network.
+ *   <li>8: tenants.
  * </ul>
  */
 public final class Levels {
@@ -21,7 +22,7 @@ public final class Levels {
     public static final int FIRST = 1;
 
     /** The highest level that this software knows. */
-    public static final int NEWEST = 7;
+    public static final int NEWEST = 8;
 
     /**
      * The level from which on the state's time follows the clocks of a majority, and answers age by the running time.
@@ -39,6 +40,9 @@ public final class Levels {
 
     /** The level from which on the networks of two nodes overlap only if an operator says that they are one site. */
     public static final int SITES = 7;
+
+    /** The level from which on a cluster with tenants keeps the topology of hubs. */
+    public static final int TENANTS = 8;
 
     private Levels() {}
 }

@@ -89,15 +89,15 @@ public final class Machine {
 
     /** Whether nobody decided this: a node did it to itself, or the fabric goes on with what was decided before. */
     private static boolean isRoutine(Actor actor, Command command, boolean refused) {
-        if (command instanceof Command.MoveDevices || command instanceof Command.UseRouter) {
+        if (command instanceof InternalCommand.MoveDevices || command instanceof InternalCommand.UseRouter) {
             return true;
         }
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
-        return command instanceof Command.UpdateNode
-                || command instanceof Command.PublishKey
-                || command instanceof Command.OfferRoutes
-                || command instanceof Command.AdvanceRotation
-                || command instanceof Command.RecordRefusal
+        return command instanceof InternalCommand.UpdateNode
+                || command instanceof InternalCommand.PublishKey
+                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.AdvanceRotation
+                || command instanceof InternalCommand.RecordRefusal
                 || (command instanceof Command.RotateNodeKey && byNode)
                 || (actor.kind() == Actor.Kind.PEER && refused);
     }

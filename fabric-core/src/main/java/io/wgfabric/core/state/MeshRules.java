@@ -2,9 +2,7 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.ApproveRoutes;
-import io.wgfabric.api.Command.OfferRoutes;
 import io.wgfabric.api.Command.SetHub;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
@@ -14,6 +12,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Routing;
 import io.wgfabric.api.Topology;
+import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -47,6 +46,12 @@ final class MeshRules {
                     "mesh",
                     Reason.INVALID,
                     "no node could be a hub: one that the others can reach has to be told so, with 'fabric node hub'");
+        }
+        if (!hubs && LevelRules.isAt(draft, Levels.TENANTS) && TenantRules.hasAny(cluster)) {
+            return Verdict.refused(
+                    "mesh",
+                    Reason.INVALID,
+                    "in a mesh the tenants would see each other; take their rules out of the access policy first");
         }
         draft.cluster = cluster.withMesh(command.policy());
         draft.events.add(new Event.MeshPolicySet(command.policy()));
@@ -244,11 +249,11 @@ final class MeshRules {
                             && node.routes().approved().contains(network)
                             && !node.routes().carried().contains(network))
                     .findFirst()
-                    .ifPresent(standby -> use(draft, new Command.UseRouter(standby.id(), network)));
+                    .ifPresent(standby -> use(draft, new InternalCommand.UseRouter(standby.id(), network)));
         }
     }
 
-    static Verdict use(Draft draft, Command.UseRouter command) {
+    static Verdict use(Draft draft, InternalCommand.UseRouter command) {
         Node node = draft.nodes().get(command.node());
         Prefix network = command.network();
         if (node == null

@@ -79,7 +79,7 @@ final class Permissions {
         boolean more = LevelRules.isAt(draft, Levels.FAIR) && letsManagerIn(draft, command);
         boolean lasting = command instanceof Command.CreateOperator && LevelRules.isAt(draft, Levels.LASTING);
         Need need = more ? asked.ofAdmins() : lasting ? asked.orOfManagers() : asked;
-        boolean bootstrap = command instanceof Command.BootstrapCluster;
+        boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
         if (draft.cluster == null && !bootstrap) {
             return Verdict.refused(
                     need.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
@@ -96,7 +96,7 @@ final class Permissions {
                         : "this credential may not do that; use one that may");
     }
 
-    static Verdict recordRefusal(Draft draft, Command.RecordRefusal command) {
+    static Verdict recordRefusal(Draft draft, InternalCommand.RecordRefusal command) {
         draft.events.add(new Event.RefusalRecorded());
         return Verdict.accepted(
                 command.subject(),
@@ -104,7 +104,7 @@ final class Permissions {
     }
 
     private static boolean letsManagerIn(Draft draft, Command command) {
-        if (command instanceof Command.CreateToken create) {
+        if (command instanceof InternalCommand.CreateToken create) {
             return create.role() == Role.MGMT;
         }
         NodeId letIn = command instanceof Command.ApproveNode approve

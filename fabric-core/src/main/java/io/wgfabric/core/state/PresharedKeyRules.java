@@ -2,13 +2,13 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command.SetPresharedKeys;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.PresharedKeys;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
 
 /**

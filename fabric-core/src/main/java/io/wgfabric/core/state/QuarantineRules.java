@@ -1,6 +1,5 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Command.EndQuarantine;
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.Limits;
@@ -8,6 +7,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Token;
+import io.wgfabric.core.state.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

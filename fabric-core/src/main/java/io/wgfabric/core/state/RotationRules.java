@@ -1,13 +1,13 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Command.AdvanceRotation;
-import io.wgfabric.api.Command.PublishKey;
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Rotation;
 import io.wgfabric.api.Rotation.Phase;
+import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.state.InternalCommand.PublishKey;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

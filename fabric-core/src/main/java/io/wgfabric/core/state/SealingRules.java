@@ -1,12 +1,12 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Command.RotateSealingKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Sealing;
+import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.TreeMap;

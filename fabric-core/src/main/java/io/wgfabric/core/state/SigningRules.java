@@ -2,12 +2,12 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.Command.RotateSigningKey;
-import io.wgfabric.api.Command.UseSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.SigningKey;
 import io.wgfabric.api.SigningKeys;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Command.CreateToken;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
@@ -8,6 +7,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

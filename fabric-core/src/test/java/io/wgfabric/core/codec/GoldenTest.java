@@ -16,6 +16,7 @@ import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.State;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -171,8 +172,9 @@ class GoldenTest {
                 accepted.events().forEach(event -> seen.add(event.getClass()));
             }
         }
-        for (Class<?> sealed : List.of(Command.class, Event.class, Outcome.class)) {
+        for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, Outcome.class)) {
             kinds(sealed)
+                    .filter(Class::isRecord)
                     .forEach(type -> assertTrue(seen.contains(type), "GoldenValues has no " + type.getSimpleName()));
         }
     }

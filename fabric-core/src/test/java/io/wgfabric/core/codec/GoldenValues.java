@@ -45,6 +45,7 @@ import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,7 +133,7 @@ public final class GoldenValues {
         Map<String, Command> commands = new LinkedHashMap<>();
         commands.put(
                 "bootstrap-cluster-1",
-                new Command.BootstrapCluster(
+                new InternalCommand.BootstrapCluster(
                         ClusterId.of(3),
                         List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
                         bytes(50, 0x64),
@@ -141,7 +142,7 @@ public final class GoldenValues {
                         OPERATOR));
         commands.put(
                 "create-token-1",
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         TOKEN,
                         Role.PEER,
                         TIME,
@@ -152,10 +153,11 @@ public final class GoldenValues {
                         true));
         commands.put(
                 "create-token-1-nulls",
-                new Command.CreateToken(TOKEN, Role.MGMT, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false));
+                new InternalCommand.CreateToken(
+                        TOKEN, Role.MGMT, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false));
         commands.put(
                 "create-token-1-approval",
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         TOKEN,
                         Role.PEER,
                         null,
@@ -169,32 +171,36 @@ public final class GoldenValues {
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
         commands.put(
                 "join-node-1",
-                new Command.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, SERVICES));
+                new InternalCommand.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, SERVICES));
         commands.put(
                 "join-node-1-level",
-                new Command.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, LEVEL_SERVICES));
+                new InternalCommand.JoinNode(
+                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, LEVEL_SERVICES));
         commands.put(
                 "join-node-1-key",
-                new Command.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, KEY_SERVICES));
-        commands.put("update-node-1-key", new Command.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
-        commands.put("update-node-1-level", new Command.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
-        commands.put("join-node-1-nulls", new Command.JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
-        commands.put("update-node-1", new Command.UpdateNode(NODE, ENDPOINTS, SERVICES));
-        commands.put("update-node-1-nulls", new Command.UpdateNode(NODE, ENDPOINTS, null));
-        commands.put("update-node-1-reflexive", new Command.UpdateNode(NODE, REFLEXIVE, null));
+                new InternalCommand.JoinNode(
+                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
+        commands.put(
+                "join-node-1-nulls", new InternalCommand.JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
+        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
+        commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
+        commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
         commands.put("remove-node-1", new Command.RemoveNode(NODE, "left; \"quoted\", ü"));
         commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost"));
         commands.put("quarantine-node-1-period", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
         commands.put("release-node-1", new Command.ReleaseNode(NODE));
         commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
-        commands.put("publish-key-1", new Command.PublishKey(NODE, Plane.SPARE, key(3)));
-        commands.put("advance-rotation-1", new Command.AdvanceRotation(NODE, Rotation.Phase.MOVE_OUT, true));
-        commands.put("record-refusal-1", new Command.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 1234));
-        commands.put("raise-level-1", new Command.RaiseLevel(2));
-        commands.put("recover-cluster-1", new Command.RecoverCluster(2, NODE, "two disks died"));
+        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, Plane.SPARE, key(3)));
+        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, Rotation.Phase.MOVE_OUT, true));
+        commands.put(
+                "record-refusal-1", new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
+        commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
         commands.put(
                 "rotate-sealing-key-1",
-                new Command.RotateSealingKey(
+                new InternalCommand.RotateSealingKey(
                         2, secrets, new TreeMap<>(Map.of(NODE, bytes(114, 0x66), NodeId.of(9), bytes(114, 0x67)))));
         commands.put("add-pool-1", new Command.AddPool(Prefix.parse("10.81.0.0/16")));
         commands.put(
@@ -203,10 +209,10 @@ public final class GoldenValues {
         commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
         commands.put(
                 "rotate-signing-key-1",
-                new Command.RotateSigningKey(SigningKey.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
+                new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
         commands.put(
                 "rotate-signing-key-1-authority",
-                new Command.RotateSigningKey(
+                new InternalCommand.RotateSigningKey(
                         SigningKey.AUTHORITY,
                         2,
                         1,
@@ -215,20 +221,20 @@ public final class GoldenValues {
                         bytes(60, 0x6a),
                         bytes(60, 0x6b),
                         1));
-        commands.put("use-signing-key-1", new Command.UseSigningKey(SigningKey.CONFIG, 2));
+        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKey.CONFIG, 2));
         commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKey.CONFIG, 1));
         commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
         commands.put("approve-node-1", new Command.ApproveNode(NODE));
         commands.put("set-mesh-policy-1", new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, Duration.ofDays(30))));
         commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshPolicy.FIRST));
-        commands.put("set-preshared-keys-1", new Command.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
-        commands.put("set-preshared-keys-1-nulls", new Command.SetPresharedKeys(2, 0, null));
+        commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
+        commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
         commands.put("set-hub-1", new Command.SetHub(NODE, true));
         commands.put(
                 "offer-routes-1",
-                new Command.OfferRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
+                new InternalCommand.OfferRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
         commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
-        commands.put("end-quarantine-1", new Command.EndQuarantine(NODE, LATER));
+        commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
         commands.put("set-time-1", new Command.SetTime());
         commands.put("renew-node-1", new Command.RenewNode(NODE));
         commands.put("rename-node-1", new Command.RenameNode(NODE, new NodeName("web-2")));
@@ -253,22 +259,23 @@ public final class GoldenValues {
                 sealedKey);
 
         commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
-        commands.put("use-router-1", new Command.UseRouter(device.id(), site));
+        commands.put("use-router-1", new InternalCommand.UseRouter(device.id(), site));
         commands.put(
                 "set-gateways-1",
-                new Command.SetGateways(
+                new InternalCommand.SetGateways(
                         GATEWAYS,
                         List.of(NodeId.of(1)),
                         1,
                         sealedKey,
                         List.of(Prefix.parse("10.8.0.0/24")),
                         List.of(device)));
-        commands.put("add-device-1", new Command.AddDevice(TokenId.of(1), device, 1));
+        commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
         commands.put(
-                "set-gateways-1-nulls", new Command.SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+                "set-gateways-1-nulls",
+                new InternalCommand.SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
         commands.put(
                 "add-device-1-nulls",
-                new Command.AddDevice(
+                new InternalCommand.AddDevice(
                         null,
                         new Device(
                                 device.id(),
@@ -281,7 +288,8 @@ public final class GoldenValues {
                                 null,
                                 null),
                         1));
-        commands.put("move-devices-1", new Command.MoveDevices(NodeId.of(1), List.of(device.id())));
+        commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
+        commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
         commands.put("set-policy-1-none", new Command.SetPolicy(null));
         return commands;
     }
@@ -310,7 +318,7 @@ public final class GoldenValues {
                 new Event.TokenRevoked(TOKEN),
                 new Event.NodeJoined(NODE),
                 new Event.NodeChanged(NODE),
-                new Event.NodeRemoved(NODE),
+                new Event.NodeLeft(NODE),
                 new Event.RefusalRecorded(),
                 new Event.LevelRaised(2),
                 new Event.ClusterRecovered(2),
@@ -325,6 +333,7 @@ public final class GoldenValues {
                 new Event.PresharedKeysSet(new PresharedKeys(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
+                new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(
                     "accepted-" + event.getClass().getSimpleName(), new Outcome.Accepted(revision, List.of(event)));

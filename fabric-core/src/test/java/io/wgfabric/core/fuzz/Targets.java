@@ -50,6 +50,7 @@ import io.wgfabric.core.replica.Replay;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Machine;
 import io.wgfabric.core.state.State;
 import io.wgfabric.core.state.States;
@@ -136,7 +137,7 @@ final class Targets {
         commands.join(managers, 2, Role.MGMT).orThrow();
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
-        commands.apply(Commands.SYSTEM, new Command.RaiseLevel(2));
+        commands.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(2));
         commands.apply(Commands.SYSTEM, new Command.RotateNodeKey(NodeId.of(3))).orThrow();
         commands.apply(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(4), "lost"))
                 .orThrow();
@@ -327,16 +328,16 @@ final class Targets {
                 new Command.RevokeToken(TokenId.of(1), true),
                 Commands.joinNode(TokenId.of(1), 9, Role.PEER),
                 Commands.joinNode(TokenId.of(2), 10, Role.MGMT),
-                new Command.UpdateNode(NodeId.of(3), endpoints, null),
+                new InternalCommand.UpdateNode(NodeId.of(3), endpoints, null),
                 new Command.RemoveNode(NodeId.of(2), "gone"),
                 new Command.QuarantineNode(NodeId.of(3), "lost"),
                 new Command.ReleaseNode(NodeId.of(4)),
                 new Command.RotateNodeKey(NodeId.of(1)),
-                new Command.PublishKey(NodeId.of(3), Plane.SPARE, Commands.key(77)),
-                new Command.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
-                new Command.RecoverCluster(2, NodeId.of(1), "two disks died"));
+                new InternalCommand.PublishKey(NodeId.of(3), Plane.SPARE, Commands.key(77)),
+                new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
-            boolean join = command instanceof Command.JoinNode;
+            boolean join = command instanceof InternalCommand.JoinNode;
             Actor actor = join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : Commands.SYSTEM;
             envelopes.add(Codec.encode(new Envelope(Commands.START, actor, new RequestId("fuzz"), command)));
         }

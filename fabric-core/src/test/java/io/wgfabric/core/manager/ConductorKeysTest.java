@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Command.RotateSigningKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.SigningKey;
@@ -14,6 +13,8 @@ import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.Levels;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +46,7 @@ class ConductorKeysTest {
     @BeforeEach
     void found() {
         submit(Commands.bootstrap("10.0.0.0/24"));
-        submit(new Command.RaiseLevel(Levels.NEWEST));
+        submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
     }
 
     @AfterEach
@@ -95,7 +96,7 @@ class ConductorKeysTest {
     @Test
     void oldKeysOfTokensStayAsLongAsTheirTokensAdmit() {
         Duration life = Duration.ofDays(300);
-        submit(new Command.CreateToken(TokenId.of(1), Role.PEER, null, life, 0, new TreeSet<>(), null, false));
+        submit(new InternalCommand.CreateToken(TokenId.of(1), Role.PEER, null, life, 0, new TreeSet<>(), null, false));
         for (SigningKey key : new SigningKey[] {SigningKey.TOKEN, SigningKey.AUTHORITY}) {
             rotate(key);
         }

@@ -26,6 +26,7 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;
 import java.lang.reflect.Proxy;
@@ -85,7 +86,7 @@ class ConductorNodesTest {
     @BeforeEach
     void found() {
         submit(Commands.SYSTEM, Commands.bootstrap("10.0.0.0/24"));
-        submit(Commands.SYSTEM, new Command.RaiseLevel(Levels.NEWEST));
+        submit(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST));
         conductor.tick();
     }
 
@@ -98,7 +99,7 @@ class ConductorNodesTest {
         TokenId token = TokenId.of(1);
         submit(
                 Commands.SYSTEM,
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         token, Role.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
         submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), Commands.joinNode(token, 1, Role.PEER));
     }
@@ -239,7 +240,7 @@ class ConductorNodesTest {
                 });
         Conductor patient = new Conductor(slow, log(), presence, clock);
         patient.tick();
-        submit(Commands.SYSTEM, new Command.RecordRefusal("test", Rejection.Reason.INVALID, 1));
+        submit(Commands.SYSTEM, new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
         patient.tick();
         assertEquals(1, asked.size());
 
@@ -305,7 +306,7 @@ class ConductorNodesTest {
         submit(Commands.SYSTEM, new Command.RotateNodeKey(NODE));
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
-                new Command.PublishKey(NODE, Plane.SPARE, Commands.key(9)));
+                new InternalCommand.PublishKey(NODE, Plane.SPARE, Commands.key(9)));
         assertEquals(Rotation.Phase.MOVE_OUT, phase());
         Duration passed = Duration.ZERO;
         while (passed.compareTo(Conductor.LEFT_BEHIND_AFTER.minusSeconds(1)) < 0) {

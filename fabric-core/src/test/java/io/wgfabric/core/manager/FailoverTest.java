@@ -20,6 +20,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
@@ -57,12 +58,12 @@ class FailoverTest {
     @BeforeEach
     void found() {
         submit(Commands.bootstrap(POOL.toString()));
-        submit(new Command.RaiseLevel(Levels.NEWEST));
+        submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
         submit(new Commands().createToken(1, Role.PEER, 2));
         for (int number = 1; number <= 2; number++) {
             NodeId node = NodeId.of(number);
             submit(Commands.joinNode(TokenId.of(1), number, Role.PEER));
-            submit(new Command.OfferRoutes(node, List.of(POOL, SITE)));
+            submit(new InternalCommand.OfferRoutes(node, List.of(POOL, SITE)));
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
         }
@@ -76,7 +77,7 @@ class FailoverTest {
                 false,
                 null,
                 null);
-        submit(new Command.SetGateways(
+        submit(new InternalCommand.SetGateways(
                 new Gateways(Commands.key(8), "vpn", 51_822, List.of()),
                 List.of(FIRST, SECOND),
                 fabric.view().sealing().generation(),

@@ -15,6 +15,7 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
@@ -34,7 +35,8 @@ class KeyAgesTest {
 
     @BeforeEach
     void nodesThatJoinedOneAfterTheOther() {
-        commands.apply(Commands.SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST))
+                .orThrow();
         TokenId token = commands.token(1, Role.PEER, 0);
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);
@@ -110,14 +112,14 @@ class KeyAgesTest {
         commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshPolicy.FIRST))
                 .orThrow();
         ages.begin(new StateView(commands.state), NodeId.of(NODES), commands.now);
-        commands.apply(Commands.SYSTEM, new Command.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
+        commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
                 .orThrow();
         List<NodeId> due = due(commands.now);
         assertEquals(TOGETHER, due.size());
         assertEquals(NodeId.of(NODES), due.get(0));
         ages.begin(new StateView(commands.state), NodeId.of(NODES), commands.now);
         assertFalse(due(commands.now).contains(NodeId.of(NODES)));
-        commands.apply(Commands.SYSTEM, new Command.SetPresharedKeys(1, 0, null))
+        commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 0, null))
                 .orThrow();
         assertEquals(List.of(), due(commands.now));
     }

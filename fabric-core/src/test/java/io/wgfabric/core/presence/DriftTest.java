@@ -82,6 +82,13 @@ class DriftTest {
     }
 
     @Test
+    void whoHeardOfTheSameChangeAtAnEarlierRevisionIsRight() {
+        change(7);
+        beats(5, digest(7));
+        assertNull(drift.of(NODE));
+    }
+
+    @Test
     void aForeignConfigurationIsSaidOnceItLasts() {
         beats(1, digest(9), true, Drift.GRACE);
         assertNull(drift.of(NODE));

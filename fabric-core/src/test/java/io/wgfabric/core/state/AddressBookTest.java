@@ -76,7 +76,7 @@ class AddressBookTest {
                 Reason.INVALID,
                 reasonOf(commands.apply(
                         SYSTEM,
-                        new Command.BootstrapCluster(
+                        new InternalCommand.BootstrapCluster(
                                 ClusterId.of(1),
                                 List.of(Prefix.of(
                                         Address.parse(pool.substring(0, pool.indexOf('/'))),

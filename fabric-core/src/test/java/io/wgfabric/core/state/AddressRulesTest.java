@@ -42,7 +42,7 @@ class AddressRulesTest {
 
     @BeforeEach
     void atLevelTwo() {
-        machine.apply(SYSTEM, new Command.RaiseLevel(2)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
         token = machine.token(1, Role.PEER, 0);
     }
 
@@ -254,7 +254,7 @@ class AddressRulesTest {
         TokenId passing = TokenId.of(2);
         machine.apply(
                         SYSTEM,
-                        new Command.CreateToken(
+                        new InternalCommand.CreateToken(
                                 passing, Role.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true))
                 .orThrow();
         machine.join(passing, 1).orThrow();

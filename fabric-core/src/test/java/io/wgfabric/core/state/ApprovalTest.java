@@ -29,7 +29,7 @@ class ApprovalTest {
     private Outcome create(Role role) {
         return commands.apply(
                 SYSTEM,
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         token, role, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false, true, null));
     }
 
@@ -41,7 +41,7 @@ class ApprovalTest {
     }
 
     private void joinPending() {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         create(Role.PEER).orThrow();
         commands.join(token, 1).orThrow();
     }
@@ -108,7 +108,7 @@ class ApprovalTest {
 
     @Test
     void managersDoNotWaitForApproval() {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         assertEquals(Reason.INVALID, reasonOf(create(Role.MGMT)));
     }
 
@@ -119,10 +119,10 @@ class ApprovalTest {
 
     @Test
     void saidNoIsTheSameAsLeftOut() {
-        Command.CreateToken plain = commands.createToken(1, Role.PEER, 1);
+        InternalCommand.CreateToken plain = commands.createToken(1, Role.PEER, 1);
         assertEquals(
                 plain,
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         plain.token(), Role.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null));
         assertEquals(1, plain.contentLevel());
     }

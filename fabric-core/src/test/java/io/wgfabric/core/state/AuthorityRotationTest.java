@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command.RaiseLevel;
 import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.Command.RotateSigningKey;
-import io.wgfabric.api.Command.UseSigningKey;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.SigningKey;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;

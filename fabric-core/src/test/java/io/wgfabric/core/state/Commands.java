@@ -48,7 +48,7 @@ public final class Commands {
     }
 
     public static Command bootstrap(String... pools) {
-        return new Command.BootstrapCluster(
+        return new InternalCommand.BootstrapCluster(
                 ClusterId.of(1),
                 Arrays.stream(pools).map(Prefix::parse).toList(),
                 Bytes.of(new byte[] {1}),
@@ -80,13 +80,13 @@ public final class Commands {
         return TokenId.of(id);
     }
 
-    public Command.CreateToken createToken(long id, Role role, int uses) {
-        return new Command.CreateToken(
+    public InternalCommand.CreateToken createToken(long id, Role role, int uses) {
+        return new InternalCommand.CreateToken(
                 TokenId.of(id), role, null, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false);
     }
 
-    public Command.CreateToken createTokenFor(long id, Address address) {
-        return new Command.CreateToken(
+    public InternalCommand.CreateToken createTokenFor(long id, Address address) {
+        return new InternalCommand.CreateToken(
                 TokenId.of(id), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
     }
 
@@ -100,10 +100,10 @@ public final class Commands {
 
     /** Lets a manager join whose software is of today. */
     public Outcome joinManager(TokenId token, long node) {
-        Command.JoinNode join = joinNode(token, node, Role.MGMT);
+        InternalCommand.JoinNode join = joinNode(token, node, Role.MGMT);
         return apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                new Command.JoinNode(
+                new InternalCommand.JoinNode(
                         token,
                         join.node(),
                         join.role(),
@@ -113,8 +113,8 @@ public final class Commands {
                         new ManagerServices("m:7443", "m:7800", Levels.NEWEST, null)));
     }
 
-    public static Command.JoinNode joinNode(TokenId token, long node, Role role) {
-        return new Command.JoinNode(
+    public static InternalCommand.JoinNode joinNode(TokenId token, long node, Role role) {
+        return new InternalCommand.JoinNode(
                 token,
                 NodeId.of(node),
                 role,

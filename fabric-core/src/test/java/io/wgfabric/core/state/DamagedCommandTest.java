@@ -47,7 +47,7 @@ class DamagedCommandTest {
     static Stream<Command> commands() {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return Stream.of(
-                new Command.BootstrapCluster(
+                new InternalCommand.BootstrapCluster(
                         ClusterId.of(2),
                         List.of(Prefix.parse("10.0.0.0/24")),
                         Bytes.of(new byte[1]),
@@ -57,17 +57,17 @@ class DamagedCommandTest {
                 new Commands().createToken(5, Role.PEER, 1),
                 new Command.RevokeToken(TokenId.of(1), true),
                 Commands.joinNode(TokenId.of(1), 9, Role.PEER),
-                new Command.UpdateNode(NodeId.of(1), endpoints, null),
+                new InternalCommand.UpdateNode(NodeId.of(1), endpoints, null),
                 new Command.RemoveNode(NodeId.of(1), "gone"),
                 new Command.QuarantineNode(NodeId.of(1), "lost"),
                 new Command.ReleaseNode(NodeId.of(1)),
                 new Command.RotateNodeKey(NodeId.of(1)),
-                new Command.PublishKey(NodeId.of(1), Plane.SPARE, Commands.key(77)),
-                new Command.AdvanceRotation(NodeId.of(1), Rotation.Phase.MOVE_OUT, false),
-                new Command.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
-                new Command.RaiseLevel(2),
-                new Command.RecoverCluster(2, NodeId.of(1), "two disks died"),
-                new Command.RotateSealingKey(
+                new InternalCommand.PublishKey(NodeId.of(1), Plane.SPARE, Commands.key(77)),
+                new InternalCommand.AdvanceRotation(NodeId.of(1), Rotation.Phase.MOVE_OUT, false),
+                new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RaiseLevel(2),
+                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"),
+                new InternalCommand.RotateSealingKey(
                         2,
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
                         new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
@@ -75,14 +75,15 @@ class DamagedCommandTest {
                         new Operator(OperatorId.of(2), "second", Operator.Access.VIEWER, Bytes.of(new byte[32]))),
                 new Command.RevokeOperator(OperatorId.of(1)),
                 new Command.ApproveNode(NodeId.of(1)),
-                new Command.EndQuarantine(NodeId.of(1), Commands.START),
-                new Command.RotateSigningKey(SigningKey.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
-                new Command.UseSigningKey(SigningKey.TOKEN, 2),
+                new InternalCommand.EndQuarantine(NodeId.of(1), Commands.START),
+                new InternalCommand.RotateSigningKey(
+                        SigningKey.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
+                new InternalCommand.UseSigningKey(SigningKey.TOKEN, 2),
                 new Command.RetireSigningKey(SigningKey.TOKEN, 1),
                 new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, Duration.ofDays(30))),
-                new Command.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
+                new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
                 new Command.SetHub(NodeId.of(1), true),
-                new Command.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
+                new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
                 new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
     }
 

@@ -35,14 +35,14 @@ class DeviceRulesTest {
 
     @BeforeEach
     void found() {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         commands.joinManager(commands.token(1, Role.MGMT, 1), 1).orThrow();
         commands.apply(SYSTEM, server(100, 51_822)).orThrow();
     }
 
     private Command server(int key, int port, Device... devices) {
         boolean imports = devices.length > 0;
-        return new Command.SetGateways(
+        return new InternalCommand.SetGateways(
                 new Gateways(Commands.key(key), "vpn", port, imports ? List.of(Address.parse("10.8.0.1")) : List.of()),
                 List.of(NodeId.of(1)),
                 sealing,
@@ -72,7 +72,7 @@ class DeviceRulesTest {
     }
 
     private Command add(Device device) {
-        return new Command.AddDevice(null, device, sealing);
+        return new InternalCommand.AddDevice(null, device, sealing);
     }
 
     private void assertRefused(Reason reason, Actor actor, Command command) {
@@ -97,12 +97,15 @@ class DeviceRulesTest {
         TokenId token = commands.token(2, Role.DEVICE, 1);
         Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
         assertRefused(Reason.NOT_ALLOWED, holder, add(device(2)));
-        assertRefused(Reason.NOT_ALLOWED, holder, new Command.AddDevice(token, device(2, "192.168.7.0/24"), sealing));
-        assertRefused(Reason.NOT_ALLOWED, holder, new Command.AddDevice(token, device(2, "10.0.0.77"), sealing));
+        assertRefused(
+                Reason.NOT_ALLOWED, holder, new InternalCommand.AddDevice(token, device(2, "192.168.7.0/24"), sealing));
+        assertRefused(
+                Reason.NOT_ALLOWED, holder, new InternalCommand.AddDevice(token, device(2, "10.0.0.77"), sealing));
         assertRefused(Reason.TOKEN_WRONG_ROLE, holder, Commands.joinNode(token, 2, Role.PEER));
-        commands.apply(holder, new Command.AddDevice(token, device(2), sealing)).orThrow();
+        commands.apply(holder, new InternalCommand.AddDevice(token, device(2), sealing))
+                .orThrow();
         assertEquals(Set.of(), commands.node(2).tags());
-        assertRefused(Reason.TOKEN_USED_UP, holder, new Command.AddDevice(token, device(3), sealing));
+        assertRefused(Reason.TOKEN_USED_UP, holder, new InternalCommand.AddDevice(token, device(3), sealing));
     }
 
     @Test

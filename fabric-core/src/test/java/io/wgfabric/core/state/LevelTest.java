@@ -38,9 +38,9 @@ class LevelTest {
     private final Commands machine = Commands.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, Role.MGMT, 5);
 
-    private static Command.JoinNode manager(TokenId token, long id, @Nullable Integer level) {
-        Command.JoinNode join = Commands.joinNode(token, id, Role.MGMT);
-        return new Command.JoinNode(
+    private static InternalCommand.JoinNode manager(TokenId token, long id, @Nullable Integer level) {
+        InternalCommand.JoinNode join = Commands.joinNode(token, id, Role.MGMT);
+        return new InternalCommand.JoinNode(
                 join.token(), join.node(), join.role(), join.name(), join.keys(), join.endpoints(), services(level));
     }
 
@@ -53,7 +53,7 @@ class LevelTest {
     }
 
     private Outcome raise(int level) {
-        return machine.apply(SYSTEM, new Command.RaiseLevel(level));
+        return machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level));
     }
 
     private int level() {
@@ -76,7 +76,7 @@ class LevelTest {
         assertEquals(1, level());
 
         Node old = machine.node(2);
-        Command.UpdateNode upgraded = new Command.UpdateNode(old.id(), old.endpoints(), services(2));
+        InternalCommand.UpdateNode upgraded = new InternalCommand.UpdateNode(old.id(), old.endpoints(), services(2));
         machine.apply(new Actor(Actor.Kind.MANAGER, old.id().text(), ""), upgraded)
                 .orThrow();
         assertEquals(List.of(new Event.LevelRaised(2)), raise(2).orThrow().events());
@@ -101,7 +101,7 @@ class LevelTest {
         join(1, 2).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, new Command.RaiseLevel(2))));
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, new InternalCommand.RaiseLevel(2))));
     }
 
     @Test
@@ -130,7 +130,8 @@ class LevelTest {
         raise(2).orThrow();
         Node node = machine.node(1);
 
-        Outcome refused = machine.apply(SYSTEM, new Command.UpdateNode(node.id(), node.endpoints(), services(null)));
+        Outcome refused =
+                machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(null)));
 
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(refused));
         assertEquals(2, Objects.requireNonNull(machine.node(1).services()).supports());
@@ -156,7 +157,7 @@ class LevelTest {
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> Commands.START, 1)) {
             submit(fabric, "first", bootstrap());
             // The old software may rehearse the command on its own state, but must not apply it.
-            assertThrows(CompletionException.class, () -> submit(fabric, "level", new Command.RaiseLevel(2)));
+            assertThrows(CompletionException.class, () -> submit(fabric, "level", new InternalCommand.RaiseLevel(2)));
 
             String why = String.valueOf(Objects.requireNonNull(fabric.halted()).getMessage());
             assertTrue(why.contains("software is too old") && why.contains("level 2"), why);
@@ -165,7 +166,7 @@ class LevelTest {
     }
 
     private static Command bootstrap() {
-        return new Command.BootstrapCluster(
+        return new InternalCommand.BootstrapCluster(
                 io.wgfabric.api.ClusterId.of(1),
                 List.of(io.wgfabric.api.Prefix.parse("10.0.0.0/24")),
                 io.wgfabric.api.Bytes.of(new byte[] {1}),
@@ -190,8 +191,8 @@ class LevelTest {
         InProcessLog log = new InProcessLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> Commands.START)) {
             submit(fabric, "first", bootstrap());
-            byte[] known =
-                    Codec.encode(new Envelope(Commands.START, SYSTEM, new RequestId("x"), new Command.RaiseLevel(2)));
+            byte[] known = Codec.encode(
+                    new Envelope(Commands.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);

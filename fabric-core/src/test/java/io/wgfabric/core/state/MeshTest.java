@@ -39,7 +39,7 @@ class MeshTest {
 
     @BeforeEach
     void twoPeersWithoutAnAddress() {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         TokenId token = commands.token(1, Role.PEER, 0);
         commands.join(token, 1).orThrow();
         commands.join(token, 2).orThrow();
@@ -49,7 +49,9 @@ class MeshTest {
 
     private void reach(long node, String... addresses) {
         List<Address> all = List.of(addresses).stream().map(Address::parse).toList();
-        commands.apply(itself(node), new Command.UpdateNode(NodeId.of(node), new NodeEndpoints(all, 1, 2), null))
+        commands.apply(
+                        itself(node),
+                        new InternalCommand.UpdateNode(NodeId.of(node), new NodeEndpoints(all, 1, 2), null))
                 .orThrow();
     }
 
@@ -62,7 +64,7 @@ class MeshTest {
     }
 
     private Outcome offer(long node, Prefix... networks) {
-        return commands.apply(itself(node), new Command.OfferRoutes(NodeId.of(node), List.of(networks)));
+        return commands.apply(itself(node), new InternalCommand.OfferRoutes(NodeId.of(node), List.of(networks)));
     }
 
     private Outcome approve(long node, Prefix... networks) {
@@ -109,10 +111,10 @@ class MeshTest {
     @Test
     void managerIsAHubUntilItIsToldOtherwise() {
         TokenId token = commands.token(2, Role.MGMT, 0);
-        Command.JoinNode like = Commands.joinNode(token, 3, Role.MGMT);
+        InternalCommand.JoinNode like = Commands.joinNode(token, 3, Role.MGMT);
         commands.apply(
                         SYSTEM,
-                        new Command.JoinNode(
+                        new InternalCommand.JoinNode(
                                 token,
                                 like.node(),
                                 Role.MGMT,
@@ -187,7 +189,7 @@ class MeshTest {
     void nobodyOffersForAnother() {
         assertEquals(
                 Reason.NOT_ALLOWED,
-                reasonOf(commands.apply(itself(2), new Command.OfferRoutes(NodeId.of(1), List.of(OFFICE)))));
+                reasonOf(commands.apply(itself(2), new InternalCommand.OfferRoutes(NodeId.of(1), List.of(OFFICE)))));
         assertEquals(
                 Reason.NOT_ALLOWED,
                 reasonOf(commands.apply(itself(1), new Command.ApproveRoutes(NodeId.of(1), List.of()))));
@@ -199,12 +201,12 @@ class MeshTest {
         NodeId node = NodeId.of(1);
         commands.now = commands.now.plus(Duration.ofDays(1));
         commands.apply(SYSTEM, new Command.RotateNodeKey(node)).orThrow();
-        commands.apply(itself(1), new Command.PublishKey(node, Plane.SPARE, Commands.key(71)))
+        commands.apply(itself(1), new InternalCommand.PublishKey(node, Plane.SPARE, Commands.key(71)))
                 .orThrow();
         assertEquals(commands.node(1).joined(), commands.node(1).keysFrom());
-        commands.apply(SYSTEM, new Command.AdvanceRotation(node, Phase.MOVE_OUT, false))
+        commands.apply(SYSTEM, new InternalCommand.AdvanceRotation(node, Phase.MOVE_OUT, false))
                 .orThrow();
-        commands.apply(itself(1), new Command.PublishKey(node, Plane.MAIN, Commands.key(72)))
+        commands.apply(itself(1), new InternalCommand.PublishKey(node, Plane.MAIN, Commands.key(72)))
                 .orThrow();
         assertEquals(commands.now, commands.node(1).keysFrom());
     }

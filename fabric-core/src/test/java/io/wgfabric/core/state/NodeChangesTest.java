@@ -31,7 +31,8 @@ class NodeChangesTest {
 
     @BeforeEach
     void joinTwo() {
-        machine.apply(Commands.SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        machine.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST))
+                .orThrow();
         token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
@@ -75,8 +76,9 @@ class NodeChangesTest {
 
     @Test
     void anEphemeralNodesSuccessorHasItsAddress_andNobodyElse() {
-        Command.CreateToken plain = machine.createToken(7, Role.PEER, 0);
-        submit(new Command.CreateToken(plain.token(), Role.PEER, null, plain.ttl(), 0, plain.tags(), null, true))
+        InternalCommand.CreateToken plain = machine.createToken(7, Role.PEER, 0);
+        submit(new InternalCommand.CreateToken(
+                        plain.token(), Role.PEER, null, plain.ttl(), 0, plain.tags(), null, true))
                 .orThrow();
         machine.join(plain.token(), 5).orThrow();
         Address address = machine.node(5).addresses().get(0);
@@ -84,8 +86,8 @@ class NodeChangesTest {
         machine.join(token, 6).orThrow();
         assertNotEquals(address, machine.node(6).addresses().get(0));
 
-        Command.JoinNode join = Commands.joinNode(plain.token(), 7, Role.PEER);
-        submit(new Command.JoinNode(
+        InternalCommand.JoinNode join = Commands.joinNode(plain.token(), 7, Role.PEER);
+        submit(new InternalCommand.JoinNode(
                         join.token(),
                         join.node(),
                         join.role(),

@@ -29,7 +29,7 @@ class OperatorTest {
 
     @BeforeEach
     void levelTwo() {
-        machine.apply(SYSTEM, new Command.RaiseLevel(2)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
     }
 
     private static Actor operator(long id) {
@@ -67,11 +67,11 @@ class OperatorTest {
     void onlyAnAdminOrAManagerLetsManagersIn() {
         machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
         machine.apply(operator(2), machine.createToken(6, Role.MGMT, 9)).orThrow(); // as it was before level 4
-        machine.apply(SYSTEM, new Command.RaiseLevel(Levels.FAIR)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.FAIR)).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.joinManager(TokenId.of(6), 20).orThrow();
         machine.joinManager(TokenId.of(6), 21).orThrow();
-        Command.CreateToken create = machine.createToken(7, Role.MGMT, 1);
+        InternalCommand.CreateToken create = machine.createToken(7, Role.MGMT, 1);
 
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), create)));
         machine.apply(operator(2), machine.createToken(8, Role.PEER, 1)).orThrow();
@@ -92,7 +92,7 @@ class OperatorTest {
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, create(2, "second", Access.ADMIN))));
-        machine.apply(SYSTEM, new Command.RaiseLevel(Levels.LASTING)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.LASTING)).orThrow();
         machine.apply(manager, create(2, "second", Access.ADMIN)).orThrow();
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, revoke(1))));
         machine.apply(operator(2), revoke(1)).orThrow();

@@ -28,7 +28,7 @@ class QuarantineTest {
     private final Commands commands = Commands.bootstrapped("10.0.0.0/8");
 
     private TokenId raised(int nodes) {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         TokenId token = commands.token(1, Role.PEER, 0);
         for (int i = 1; i <= nodes; i++) {
             commands.join(token, i).orThrow();
@@ -37,7 +37,7 @@ class QuarantineTest {
     }
 
     private Outcome end(Instant until) {
-        return commands.apply(SYSTEM, new Command.EndQuarantine(NODE, until));
+        return commands.apply(SYSTEM, new InternalCommand.EndQuarantine(NODE, until));
     }
 
     @Test
@@ -68,7 +68,7 @@ class QuarantineTest {
         assertEquals(
                 Reason.NOT_ALLOWED,
                 reasonOf(commands.apply(
-                        new Actor(Actor.Kind.PEER, NODE.text(), ""), new Command.EndQuarantine(NODE, until))));
+                        new Actor(Actor.Kind.PEER, NODE.text(), ""), new InternalCommand.EndQuarantine(NODE, until))));
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Command.RecoverCluster;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -23,6 +22,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,7 +140,7 @@ class RecoveryTest {
     @Test
     void rotationOfADroppedManagerEndsAndTheNextBegins() {
         commands.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(2))).orThrow();
-        commands.apply(SYSTEM, new Command.PublishKey(NodeId.of(2), Plane.SPARE, Commands.key(1)))
+        commands.apply(SYSTEM, new InternalCommand.PublishKey(NodeId.of(2), Plane.SPARE, Commands.key(1)))
                 .orThrow();
         commands.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(8))).orThrow();
         assertEquals(Rotation.Phase.WAITING, phase(8));
@@ -158,7 +158,7 @@ class RecoveryTest {
     @Test
     void managerOfARestoredClusterJoinsWithoutATokenWhileThereIsNoOther() {
         commands.apply(SYSTEM, new Command.RemoveNode(NodeId.of(8), "left")).orThrow();
-        Command.JoinNode first = founder(77);
+        InternalCommand.JoinNode first = founder(77);
         assertEquals(Reason.NOT_ALLOWED, reasonOf(commands.apply(SYSTEM, first)));
 
         commands.apply(SYSTEM, recover(2, 77)).orThrow();
@@ -169,9 +169,9 @@ class RecoveryTest {
         assertFalse(commands.state.managers().isEmpty());
     }
 
-    private static Command.JoinNode founder(long id) {
-        Command.JoinNode with = Commands.joinNode(TokenId.of(1), id, Role.MGMT);
-        return new Command.JoinNode(
+    private static InternalCommand.JoinNode founder(long id) {
+        InternalCommand.JoinNode with = Commands.joinNode(TokenId.of(1), id, Role.MGMT);
+        return new InternalCommand.JoinNode(
                 null, with.node(), with.role(), with.name(), with.keys(), with.endpoints(), with.services());
     }
 }

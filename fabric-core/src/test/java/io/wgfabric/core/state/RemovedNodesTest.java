@@ -71,13 +71,15 @@ class RemovedNodesTest {
         commands.now = commands.now.plus(Limits.REMOVED_NODES_FOR).minusMillis(1);
         commands.apply(
                         SYSTEM,
-                        new Command.UpdateNode(NodeId.of(2), commands.node(2).endpoints(), null))
+                        new InternalCommand.UpdateNode(
+                                NodeId.of(2), commands.node(2).endpoints(), null))
                 .orThrow();
         assertEquals(List.of(NodeId.of(1)), shown());
         commands.now = commands.now.plusMillis(1);
         commands.apply(
                         SYSTEM,
-                        new Command.UpdateNode(NodeId.of(2), commands.node(2).endpoints(), null))
+                        new InternalCommand.UpdateNode(
+                                NodeId.of(2), commands.node(2).endpoints(), null))
                 .orThrow();
         assertEquals(List.of(), shown());
         commands.now = commands.now.plusMillis(1);

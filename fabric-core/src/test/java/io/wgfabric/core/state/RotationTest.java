@@ -43,11 +43,11 @@ class RotationTest {
     private Outcome publish(long node, Plane plane, long key) {
         return commands.apply(
                 new Actor(Actor.Kind.PEER, NodeId.of(node).text(), ""),
-                new Command.PublishKey(NodeId.of(node), plane, key(key)));
+                new InternalCommand.PublishKey(NodeId.of(node), plane, key(key)));
     }
 
     private Outcome advance(long node, Phase from, boolean abort) {
-        return commands.apply(SYSTEM, new Command.AdvanceRotation(NodeId.of(node), from, abort));
+        return commands.apply(SYSTEM, new InternalCommand.AdvanceRotation(NodeId.of(node), from, abort));
     }
 
     @Test
@@ -142,7 +142,7 @@ class RotationTest {
         rotate(1).orThrow();
         Outcome outcome = commands.apply(
                 new Actor(Actor.Kind.PEER, NodeId.of(2).text(), ""),
-                new Command.PublishKey(NodeId.of(1), Plane.SPARE, key(11)));
+                new InternalCommand.PublishKey(NodeId.of(1), Plane.SPARE, key(11)));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
     }
 }

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
@@ -27,13 +26,13 @@ class RoutineTest {
         Address address = Address.parse("192.0.2." + to % 250);
         machine.apply(
                         new Actor(Actor.Kind.PEER, node.text(), "192.0.2.1"),
-                        new Command.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null))
+                        new InternalCommand.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null))
                 .orThrow();
     }
 
     @Test
     void nodeThatChangesWithoutEndPushesNoDecisionOut() {
-        machine.apply(SYSTEM, new Command.RaiseLevel(Levels.FAIR)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.FAIR)).orThrow();
         machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
         List<AuditEntry> decided = List.copyOf(machine.state.auditEntries());
 

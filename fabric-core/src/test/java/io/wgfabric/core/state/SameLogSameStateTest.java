@@ -44,7 +44,7 @@ class SameLogSameStateTest {
         Commands first = Commands.bootstrapped("10.0.0.0/26", "fd00::/64");
         Commands second = Commands.bootstrapped("10.0.0.0/26", "fd00::/64");
         for (Commands replica : List.of(first, second)) {
-            replica.apply(Commands.SYSTEM, new Command.RaiseLevel(Levels.NEWEST))
+            replica.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST))
                     .orThrow();
         }
         for (int i = 0; i < LENGTH; i++) {
@@ -72,7 +72,7 @@ class SameLogSameStateTest {
         Command command;
         switch (random.nextInt(12)) {
             case 0 -> {
-                Command.CreateToken plain = commands.createToken(random.nextInt(12), role, random.nextInt(4));
+                InternalCommand.CreateToken plain = commands.createToken(random.nextInt(12), role, random.nextInt(4));
                 command = random.nextBoolean() ? plain : needingApproval(plain);
             }
             case 1 -> command = new Command.RevokeToken(token, random.nextInt(6) == 0);
@@ -82,7 +82,7 @@ class SameLogSameStateTest {
             }
             case 5 ->
                 command = random.nextInt(10) == 0
-                        ? new Command.RecoverCluster(
+                        ? new InternalCommand.RecoverCluster(
                                 Objects.requireNonNull(commands.state.cluster()).epoch() + random.nextInt(2),
                                 node,
                                 "random")
@@ -109,7 +109,7 @@ class SameLogSameStateTest {
             case 1, 2, 3 -> new Command.ReserveAddress(address, new NodeName("node" + random.nextInt(90)));
             case 4, 5, 6 -> new Command.ReleaseAddress(address);
             default ->
-                new Command.CreateToken(
+                new InternalCommand.CreateToken(
                         TokenId.of(random.nextInt(12)),
                         Role.PEER,
                         null,
@@ -121,8 +121,8 @@ class SameLogSameStateTest {
         };
     }
 
-    private static Command needingApproval(Command.CreateToken plain) {
-        return new Command.CreateToken(
+    private static Command needingApproval(InternalCommand.CreateToken plain) {
+        return new InternalCommand.CreateToken(
                 plain.token(),
                 plain.role(),
                 null,
@@ -146,7 +146,7 @@ class SameLogSameStateTest {
             return new Command.ApproveNode(node.id());
         }
         Instant until = node.standing().until();
-        return until == null ? new Command.ReleaseNode(node.id()) : new Command.EndQuarantine(node.id(), until);
+        return until == null ? new Command.ReleaseNode(node.id()) : new InternalCommand.EndQuarantine(node.id(), until);
     }
 
     private static Command rotationStep(Random random, State state, NodeId fallback) {
@@ -159,12 +159,12 @@ class SameLogSameStateTest {
         Node node = rotating.get(random.nextInt(rotating.size()));
         Rotation rotation = node.rotation();
         if (rotation == null || random.nextInt(10) == 0) {
-            return new Command.AdvanceRotation(node.id(), Rotation.Phase.MOVE_OUT, random.nextBoolean());
+            return new InternalCommand.AdvanceRotation(node.id(), Rotation.Phase.MOVE_OUT, random.nextBoolean());
         }
         return switch (rotation.phase()) {
-            case REKEY_SPARE -> new Command.PublishKey(node.id(), Plane.SPARE, Commands.key(random.nextLong()));
-            case REKEY_MAIN -> new Command.PublishKey(node.id(), Plane.MAIN, Commands.key(random.nextLong()));
-            default -> new Command.AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
+            case REKEY_SPARE -> new InternalCommand.PublishKey(node.id(), Plane.SPARE, Commands.key(random.nextLong()));
+            case REKEY_MAIN -> new InternalCommand.PublishKey(node.id(), Plane.MAIN, Commands.key(random.nextLong()));
+            default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
         };
     }
 

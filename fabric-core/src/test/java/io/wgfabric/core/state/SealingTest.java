@@ -40,15 +40,15 @@ class SealingTest {
                 States.with(machine.state, TreePMap.singleton("token-key", ANY).plus("authority-key", ANY));
         join(1, KEY);
         join(2, KEY);
-        machine.apply(SYSTEM, new Command.RaiseLevel(2)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
     }
 
     private void join(long id, @Nullable Bytes key) {
-        Command.JoinNode join = Commands.joinNode(token, id, Role.MGMT);
+        InternalCommand.JoinNode join = Commands.joinNode(token, id, Role.MGMT);
         ManagerServices services = new ManagerServices("m:7443", "m:7800", 2, key);
         machine.apply(
                         SYSTEM,
-                        new Command.JoinNode(
+                        new InternalCommand.JoinNode(
                                 join.token(),
                                 join.node(),
                                 join.role(),
@@ -67,12 +67,12 @@ class SealingTest {
         return secrets;
     }
 
-    private static Command.RotateSealingKey rotation(int generation, long... managers) {
+    private static InternalCommand.RotateSealingKey rotation(int generation, long... managers) {
         TreeMap<NodeId, Bytes> wrapped = new TreeMap<>();
         for (long manager : managers) {
             wrapped.put(NodeId.of(manager), Bytes.of(new byte[] {(byte) manager}));
         }
-        return new Command.RotateSealingKey(generation, secrets("token-key", "authority-key"), wrapped);
+        return new InternalCommand.RotateSealingKey(generation, secrets("token-key", "authority-key"), wrapped);
     }
 
     private Reason refusal(Command command) {
@@ -123,13 +123,13 @@ class SealingTest {
         SortedMap<NodeId, Bytes> wrapped = rotation(2, 1, 2).wrapped();
         for (SortedMap<String, Bytes> wrong :
                 List.of(secrets("token-key"), secrets("token-key", "authority-key", "more"))) {
-            assertEquals(Reason.INVALID, refusal(new Command.RotateSealingKey(2, wrong, wrapped)));
+            assertEquals(Reason.INVALID, refusal(new InternalCommand.RotateSealingKey(2, wrong, wrapped)));
         }
         SortedMap<String, Bytes> empty = secrets("token-key", "authority-key");
         empty.put("token-key", Bytes.of(new byte[0]));
-        assertEquals(Reason.INVALID, refusal(new Command.RotateSealingKey(2, empty, wrapped)));
+        assertEquals(Reason.INVALID, refusal(new InternalCommand.RotateSealingKey(2, empty, wrapped)));
         empty.put("token-key", Bytes.of(new byte[8193]));
-        assertEquals(Reason.INVALID, refusal(new Command.RotateSealingKey(2, empty, wrapped)));
+        assertEquals(Reason.INVALID, refusal(new InternalCommand.RotateSealingKey(2, empty, wrapped)));
     }
 
     @Test

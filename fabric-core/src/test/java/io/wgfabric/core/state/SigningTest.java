@@ -29,15 +29,15 @@ class SigningTest {
 
     @BeforeEach
     void levelTwo() {
-        machine.apply(SYSTEM, new Command.RaiseLevel(2)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
     }
 
-    private static Command.RotateSigningKey rotate(int generation) {
-        return new Command.RotateSigningKey(SigningKey.TOKEN, generation, 1, ANY, ANY);
+    private static InternalCommand.RotateSigningKey rotate(int generation) {
+        return new InternalCommand.RotateSigningKey(SigningKey.TOKEN, generation, 1, ANY, ANY);
     }
 
-    private static Command.UseSigningKey use(int generation) {
-        return new Command.UseSigningKey(SigningKey.TOKEN, generation);
+    private static InternalCommand.UseSigningKey use(int generation) {
+        return new InternalCommand.UseSigningKey(SigningKey.TOKEN, generation);
     }
 
     private static Command.RetireSigningKey retire(int generation) {
@@ -107,7 +107,7 @@ class SigningTest {
 
     @Test
     void secretSealedUnderAnOldKeyIsRefused() {
-        Command command = new Command.RotateSigningKey(SigningKey.TOKEN, 2, 2, ANY, ANY);
+        Command command = new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 2, ANY, ANY);
 
         assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(ADMIN, command)));
     }
@@ -117,10 +117,12 @@ class SigningTest {
         for (Bytes wrong : new Bytes[] {Bytes.of(new byte[0]), Bytes.of(new byte[8193])}) {
             assertEquals(
                     Reason.INVALID,
-                    reasonOf(machine.apply(ADMIN, new Command.RotateSigningKey(SigningKey.TOKEN, 2, 1, wrong, ANY))));
+                    reasonOf(machine.apply(
+                            ADMIN, new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, wrong, ANY))));
             assertEquals(
                     Reason.INVALID,
-                    reasonOf(machine.apply(ADMIN, new Command.RotateSigningKey(SigningKey.TOKEN, 2, 1, ANY, wrong))));
+                    reasonOf(machine.apply(
+                            ADMIN, new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, ANY, wrong))));
         }
         assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
     }

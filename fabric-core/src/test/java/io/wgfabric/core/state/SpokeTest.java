@@ -48,13 +48,13 @@ class SpokeTest {
 
     @BeforeEach
     void aHubAndTwoSpokes() {
-        commands.apply(SYSTEM, new Command.RaiseLevel(Levels.NEWEST)).orThrow();
+        commands.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
         token = commands.token(1, Role.PEER, 0);
         for (int node = 1; node <= 3; node++) {
             commands.join(token, node).orThrow();
         }
         reach(1, "192.0.2.1");
-        commands.apply(SYSTEM, new Command.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))))
+        commands.apply(SYSTEM, new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))))
                 .orThrow();
         commands.apply(SYSTEM, new Command.SetHub(NodeId.of(1), true)).orThrow();
         topology(Topology.HUB);
@@ -63,7 +63,7 @@ class SpokeTest {
     private void reach(long node, String address) {
         apply(
                 node,
-                new Command.UpdateNode(
+                new InternalCommand.UpdateNode(
                         NodeId.of(node), new NodeEndpoints(List.of(Address.parse(address)), 1, 2), null));
     }
 
@@ -154,7 +154,7 @@ class SpokeTest {
 
     @Test
     void theNetworksBehindOtherSpokesAreToldWithoutThem() {
-        apply(3, new Command.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
+        apply(3, new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
         commands.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)))
                 .orThrow();
 

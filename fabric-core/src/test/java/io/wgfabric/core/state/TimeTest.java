@@ -42,7 +42,7 @@ class TimeTest {
     private final Commands machine = Commands.bootstrapped("10.0.0.0/24");
 
     private void raise(int level) {
-        machine.apply(SYSTEM, new Command.RaiseLevel(level)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level)).orThrow();
     }
 
     private Token.State stateOf(TokenId token) {
@@ -122,7 +122,8 @@ class TimeTest {
                 .orThrow();
         machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(1), "two hours", Duration.ofHours(2)))
                 .orThrow();
-        machine.apply(SYSTEM, new Command.EndQuarantine(NodeId.of(2), until)).orThrow();
+        machine.apply(SYSTEM, new InternalCommand.EndQuarantine(NodeId.of(2), until))
+                .orThrow();
         machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(3), "gone")).orThrow();
         assertEquals(Token.State.EXPIRED, stateOf(before));
 

@@ -76,10 +76,10 @@ class TokenTest {
 
     @Test
     void aTokenThatIsNotYetValidIsRefused() {
-        Command.CreateToken wish = commands.createToken(1, Role.PEER, 1);
+        InternalCommand.CreateToken wish = commands.createToken(1, Role.PEER, 1);
         commands.apply(
                         SYSTEM,
-                        new Command.CreateToken(
+                        new InternalCommand.CreateToken(
                                 wish.token(),
                                 wish.role(),
                                 commands.now.plusSeconds(60),
@@ -129,7 +129,7 @@ class TokenTest {
         State before = commands.state;
         Outcome outcome = commands.apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), ""),
-                new Command.JoinNode(
+                new InternalCommand.JoinNode(
                         token,
                         NodeId.of(2),
                         Role.PEER,
@@ -147,10 +147,10 @@ class TokenTest {
     void aKeyOfAnotherNodeIsRefused() {
         TokenId token = commands.token(1, Role.PEER, 5);
         commands.join(token, 1).orThrow();
-        Command.JoinNode join = Commands.joinNode(token, 2, Role.PEER);
+        InternalCommand.JoinNode join = Commands.joinNode(token, 2, Role.PEER);
         Outcome outcome = commands.apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), ""),
-                new Command.JoinNode(
+                new InternalCommand.JoinNode(
                         token, NodeId.of(2), Role.PEER, join.name(), Commands.keys(1), join.endpoints(), null));
         assertEquals(Reason.KEY_TAKEN, reasonOf(outcome));
     }

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.Access;
+import io.wgfabric.manager.server.Access;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.javalin.server.OperatorFile;
+import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

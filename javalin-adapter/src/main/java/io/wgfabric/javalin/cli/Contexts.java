@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.OperatorFile;
+import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

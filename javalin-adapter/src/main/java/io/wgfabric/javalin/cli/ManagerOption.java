@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.javalin.server.HostPort;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.HostPort;
+import io.wgfabric.manager.server.Settings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -8,7 +8,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.OperatorCreated;
-import io.wgfabric.javalin.server.OperatorFile;
+import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.core.crypto.PassphraseLock;
-import io.wgfabric.javalin.server.Passphrase;
+import io.wgfabric.manager.server.Passphrase;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;

@@ -12,7 +12,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.JoinAnswer;
-import io.wgfabric.javalin.server.Access;
+import io.wgfabric.manager.server.Access;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

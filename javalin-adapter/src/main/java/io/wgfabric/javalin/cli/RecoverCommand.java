@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Revision;
-import io.wgfabric.javalin.server.Recovery;
+import io.wgfabric.manager.server.Recovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

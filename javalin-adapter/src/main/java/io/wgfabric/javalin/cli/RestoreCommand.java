@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Revision;
-import io.wgfabric.javalin.server.Restore;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.Restore;
+import io.wgfabric.manager.server.Settings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

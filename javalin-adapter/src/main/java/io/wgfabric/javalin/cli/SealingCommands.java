@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.javalin.server.FabricServer;
+import io.wgfabric.manager.server.FabricServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

@@ -10,13 +10,14 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.TokenIssuer.Issued;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.core.wire.TokenRow;
-import io.wgfabric.javalin.server.Access;
-import io.wgfabric.javalin.server.AgentMesh;
-import io.wgfabric.javalin.server.Environment;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.LogOpener;
-import io.wgfabric.javalin.server.NativeCrypto;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.AgentMesh;
+import io.wgfabric.manager.server.Environment;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.Settings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.System.Logger;
@@ -63,6 +64,7 @@ final class ServerCommand {
 
     private static Environment environment(PrintWriter err, LogOpener replication) {
         return new Environment(
+                RestServer.FRONT,
                 replication,
                 new AgentMesh(),
                 InstantSource.system(),

@@ -1,9 +1,9 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.NodeName;
-import io.wgfabric.javalin.server.HostPort;
-import io.wgfabric.javalin.server.LogOpener;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.HostPort;
+import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.NewToken;
-import io.wgfabric.javalin.devices.Qr;
+import io.wgfabric.manager.devices.Qr;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.wgfabric.javalin.doctor;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.javalin.server.Access;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

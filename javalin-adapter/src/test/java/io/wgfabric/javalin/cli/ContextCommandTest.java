@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

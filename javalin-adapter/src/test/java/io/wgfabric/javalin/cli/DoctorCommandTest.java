@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.doctor.Finding;
 import io.wgfabric.javalin.doctor.Finding.Result;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

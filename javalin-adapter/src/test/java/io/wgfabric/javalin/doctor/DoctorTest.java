@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.javalin.doctor.Finding.Result;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

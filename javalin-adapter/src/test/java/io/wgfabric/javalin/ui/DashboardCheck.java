@@ -9,7 +9,7 @@ import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Operator.Access;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -13,12 +13,13 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.PairReport;
-import io.wgfabric.javalin.server.Environment;
-import io.wgfabric.javalin.server.FabricServer;
-import io.wgfabric.javalin.server.LogOpener;
-import io.wgfabric.javalin.server.Mesh;
-import io.wgfabric.javalin.server.Settings;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.Environment;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.Mesh;
+import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,8 +49,8 @@ final class Fixture implements AutoCloseable {
     Fixture(Path root, int count, TestNodes.Say say) throws IOException {
         this.root = root;
         nodes = new TestNodes(root, say);
-        Environment environment =
-                new Environment(LogOpener::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
+        Environment environment = new Environment(
+                RestServer.FRONT, LogOpener::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
         managers.add(FabricServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;

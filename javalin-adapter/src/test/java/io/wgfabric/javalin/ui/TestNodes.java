@@ -11,7 +11,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
-import io.wgfabric.javalin.server.TestCluster;
+import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

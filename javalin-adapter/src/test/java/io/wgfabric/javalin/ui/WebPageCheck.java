@@ -16,7 +16,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator.Access;
-import io.wgfabric.javalin.devices.Camera;
+import io.wgfabric.manager.devices.Camera;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;

@@ -2,13 +2,14 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
+import java.time.Duration;
 import java.util.List;
 
 /**
  * Whole joins per second beside etcd's puts: the token verified and its use counted, IPv4 and IPv6 addresses given, a
  * certificate issued, the configuration signed, all of it on the disks of a majority. Three members each, mutual TLS
  * between them, the client another process at the leader: over HTTPS with one connection kept, over HTTPS with a new
- * connection for each join, and through the library in the leader's process behind a plaintext front.
+ * connection for each join, over HTTPS to embedded managers in the JDK's server, and through the library in the leader's process behind a plaintext front.
  *
  * <p>The topology is the hub's, in which the configuration of a peer does not grow with the peers that there are; in a
  * mesh ({@code -Dbench.topology=mesh}) it does.
@@ -41,6 +42,15 @@ public final class Joins {
                 String token = managers.createToken(Role.PEER, 0).text();
                 systems.connect("join, HTTPS kept", "https", leader, token);
                 systems.connect("join, HTTPS new", "connect", leader, token);
+                try (FrontClient front = new FrontClient(MemberPlan.address(library.leader()))) {
+                    String own =
+                            front.ask(Front.STATUS, "", Duration.ofSeconds(10)).split(" ", -1)[2];
+                    systems.connect(
+                            "join, embedded",
+                            "https",
+                            library.leader().replaceFirst(":\\d+$", ":" + JoinMember.PORT),
+                            own);
+                }
                 systems.connect("join, library", "library", library.leader());
                 systems.connect(ETCD, "etcd", etcd.leader());
                 systems.measure(Run.number("rounds", 3), seconds, Run.number("warmup", 6));

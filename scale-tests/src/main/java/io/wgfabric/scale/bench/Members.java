@@ -69,7 +69,7 @@ final class Members implements AutoCloseable {
                     main,
                     new MemberPlan(peers, number, front, data, authority.folder(), election, heartbeat).arguments());
         });
-        if (main != StockMember.class) {
+        if (main != StockMember.class && main != JoinMember.class) {
             members.node(0).machine().sh("\"$@\"", Jvm.main(Members.class, members.fronts()));
         }
         return members;

@@ -2,7 +2,7 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.LogOpener;
+import io.wgfabric.manager.server.LogOpener;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.Jvm;

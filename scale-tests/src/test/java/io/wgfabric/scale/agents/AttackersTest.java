@@ -7,7 +7,7 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCrypto;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
-import io.wgfabric.javalin.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCrypto;
 import io.wgfabric.scale.report.NodeEvent;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCrypto;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.scale.report.Series;
 import io.wgfabric.simulation.cluster.FabricCluster;

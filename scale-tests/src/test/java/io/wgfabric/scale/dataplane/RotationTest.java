@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.Settings;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;

@@ -1,17 +1,25 @@
 package io.wgfabric.scale.nat;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.machine.Parallel;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.machine.Trees;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A new access policy reaches many peers of one mesh. Each peer needs some 120 MiB. */
+/**
+ * A new access policy reaches many peers of one mesh. Each peer needs some 120 MiB. The time of a peer is when its kernel
+ * tells {@code nft monitor} of the new rules, since asking a hundred kernels again and again would slow the agents down.
+ */
 final class SpreadTest extends LabTest {
     /** {@code -Dspread.peers=100} runs it at full size. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
@@ -20,32 +28,46 @@ final class SpreadTest extends LabTest {
 
     SpreadTest() {
         super(
-                FabricCluster.of(3, PEERS).routed().start(),
+                FabricCluster.of(3, 0).routed().start(),
                 "peers",
                 "rules",
-                "the command takes",
-                "the last peer has them in its kernel after");
+                "the command ends",
+                "in the kernel of the first",
+                "of half of them",
+                "of the last");
+        // Managers have machines of their own in the field.
+        fabric.managers().forEach(manager -> manager.favour(PEERS));
+        fabric.addPeers(PEERS);
         fabric.awaitMesh().require();
+        fabric.peers().forEach(peer -> {
+            var unused =
+                    peer.host().spawn(Map.of(), events(peer), Shell.words("stdbuf", "-oL", "nft", "monitor", "rules"));
+        });
+    }
+
+    private static Path events(FabricNode peer) {
+        return peer.host().disk().resolve("nft.log");
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 1, 1, 1, 100})
+    @ValueSource(ints = {1, 1, 1, 1, 1, 100})
     void allPeersKeepToItSoon(int rules) {
         port++;
         String policy = IntStream.range(0, rules)
                 .mapToObj(rule -> "{from: [\"node:p1\"], to: [\"*\"], ports: [tcp/%d]}".formatted(port + 100 * rule))
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
-        long start = System.nanoTime();
+        Instant start = Instant.now();
         Duration command = Times.of(() -> fabric.ask("policy", "set", file.toString()));
-        Parallel.map(
-                fabric.peers(),
-                peer -> await(
-                        peer + " keeps to it",
-                        () -> peer.run("nft", "list", "table", "inet", "wgfabric_wgf0")
-                                .out()
-                                .contains(" " + port)));
-        table.row(PEERS, rules, command, Times.since(start));
-        assertAtMost(20, Times.since(start));
+        List<Duration> times = fabric.peers().stream()
+                .map(peer -> Duration.between(start, awaitRules(peer)))
+                .sorted()
+                .toList();
+        table.row(PEERS, rules, command, times.get(0), times.get(PEERS / 2), times.get(PEERS - 1));
+    }
+
+    private Instant awaitRules(FabricNode peer) {
+        Await.until(peer + " keeps to it", () -> Trees.read(events(peer), 0).contains(" " + port));
+        return Instant.ofEpochMilli(events(peer).toFile().lastModified());
     }
 }

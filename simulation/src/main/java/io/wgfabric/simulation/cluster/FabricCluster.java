@@ -4,7 +4,7 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.Version;
-import io.wgfabric.javalin.server.Access;
+import io.wgfabric.manager.server.Access;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.Privilege;
 import io.wgfabric.simulation.machine.Await;
@@ -143,7 +143,7 @@ public final class FabricCluster implements AutoCloseable {
         public Plan embedding(String ready, Member command) {
             member = command;
             serves = Pattern.compile(ready, Pattern.LITERAL);
-            return withoutTunnels();
+            return this;
         }
 
         /** Sets the privilege of containers; {@link Privilege#NET_ADMIN} by default. */
@@ -176,7 +176,7 @@ public final class FabricCluster implements AutoCloseable {
 
         /** Makes the network and no node, for a test that adds each one itself. */
         public FabricCluster open() {
-            if ((engine == Engine.DOCKER && !tunnels) || (engine == Engine.PROCESS && peers > 0)) {
+            if ((engine == Engine.DOCKER && (!tunnels || member != null)) || (engine == Engine.PROCESS && peers > 0)) {
                 throw new IllegalStateException("this cannot run on " + engine + ": choose on(Engine.NETNS)");
             }
             KernelLimits.tooLowFor(managers + peers).forEach(progress);

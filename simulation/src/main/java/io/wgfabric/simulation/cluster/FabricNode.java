@@ -2,7 +2,7 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.javalin.server.Settings;
+import io.wgfabric.manager.server.Settings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
@@ -50,7 +50,7 @@ public final class FabricNode {
         this.manager = manager;
         this.plan = plan;
         name = machine.name();
-        if (machine instanceof LocalMachine local && plan.member == null) {
+        if (machine instanceof LocalMachine local && !isEmbedded()) {
             local.install(
                     plan.launcher == null ? Jvm.fabric(plan.java) : Jvm.launcher(plan.launcher.toString(), List.of()));
         }
@@ -111,14 +111,17 @@ public final class FabricNode {
         started = Instant.now();
     }
 
+    private boolean isEmbedded() {
+        return manager && plan.member != null;
+    }
+
     private String noun() {
         return manager ? "server" : "peer";
     }
 
     /** Starts it again from its disk, and does not wait for it: no manager serves before a majority does. */
     public void resume(String... options) {
-        machine.start(
-                Map.of(), Shell.words(plan.member == null ? List.of(noun(), "run") : List.of(), List.of(options)));
+        machine.start(Map.of(), Shell.words(isEmbedded() ? List.of() : List.of(noun(), "run"), List.of(options)));
     }
 
     /** Starts it again after {@link #kill}, and returns once it is up. */
@@ -133,12 +136,14 @@ public final class FabricNode {
      * @throws NodeFailure if the program ends, or that takes longer than three minutes
      */
     public void awaitUp() {
-        Pattern serves = plan.member == null ? SERVES : plan.serves;
+        Pattern serves = isEmbedded() ? plan.serves : SERVES;
         boolean inTime = Await.holds(
                 Await.LIMIT,
                 () -> !isRunning()
                         || (serves.matcher(machine.output()).find()
-                                && (!plan.hasTunnels() || !overlay().isEmpty())));
+                                && (isEmbedded()
+                                        || !plan.hasTunnels()
+                                        || !overlay().isEmpty())));
         OptionalInt status = machine.exitStatus();
         if (!inTime || status.isPresent()) {
             String how = status.isPresent() ? "ended with exit status " + status.getAsInt() : "does not come up";

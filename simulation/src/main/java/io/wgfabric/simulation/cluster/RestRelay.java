@@ -5,7 +5,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.Tls;
-import io.wgfabric.javalin.server.OperatorFile;
+import io.wgfabric.manager.server.OperatorFile;
 import io.wgfabric.simulation.cluster.RestClient.Ask;
 import io.wgfabric.simulation.cluster.RestClient.End;
 import io.wgfabric.simulation.cluster.RestClient.Reply;

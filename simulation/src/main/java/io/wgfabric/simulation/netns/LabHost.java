@@ -106,6 +106,16 @@ public final class LabHost extends LocalMachine {
         return Namespaces.processes(namespace);
     }
 
+    /** Linux gives a thread a quarter more for each step of niceness; threads that start later inherit it. */
+    @Override
+    public void favour(int machines) {
+        long steps = Math.round(Math.log(machines) / Math.log(1.25));
+        for (ProcessHandle each : processes()) {
+            // A thread may end meanwhile.
+            sh("renice --priority $1 -p $(ls /proc/$2/task) || :", -steps, each.pid());
+        }
+    }
+
     /** Ends all its programs and removes the fabric's interfaces, as a loss of power does. */
     public void powerOff() {
         Namespaces.kill(List.of(namespace));

@@ -9,6 +9,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -142,7 +143,9 @@ final class FabricCallers {
         }
         if (cluster.level() < Levels.NEWEST) {
             return new Wish(
-                    FabricCommands.SYSTEM, new RequestId("r" + ++requests), new Command.RaiseLevel(Levels.NEWEST));
+                    FabricCommands.SYSTEM,
+                    new RequestId("r" + ++requests),
+                    new InternalCommand.RaiseLevel(Levels.NEWEST));
         }
         if (!answered.isEmpty() && dice.nextInt(8) == 0) {
             return answered.get(dice.nextInt(answered.size())); // this caller has lost its answer
@@ -162,7 +165,7 @@ final class FabricCallers {
         wish.answer = outcome;
         answered.add(wish);
         acknowledged = Math.max(acknowledged, outcome.revision().number());
-        if (outcome instanceof Outcome.Accepted && wish.command instanceof Command.JoinNode join) {
+        if (outcome instanceof Outcome.Accepted && wish.command instanceof InternalCommand.JoinNode join) {
             agents.add(join.node());
         }
     }

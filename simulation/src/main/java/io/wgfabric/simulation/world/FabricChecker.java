@@ -13,6 +13,7 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Machine;
 import io.wgfabric.core.state.State;
 import java.time.Duration;
@@ -120,7 +121,8 @@ final class FabricChecker {
         history.add(after);
         audits(before, after);
         isOnTime(envelope.command(), result);
-        if (result.outcome() instanceof Outcome.Accepted && envelope.command() instanceof Command.JoinNode join) {
+        if (result.outcome() instanceof Outcome.Accepted
+                && envelope.command() instanceof InternalCommand.JoinNode join) {
             countsUse(join, after);
             givesAddressesOnce(after);
         }
@@ -135,15 +137,17 @@ final class FabricChecker {
         Instant time = result.state().time();
         Violation.unless(!time.isAfter(now), "the state's time is " + time + ", but it is " + now);
         if (!(result.outcome() instanceof Outcome.Accepted)) {
-            boolean expired = command instanceof Command.JoinNode join
+            boolean expired = command instanceof InternalCommand.JoinNode join
                     && result.outcome() instanceof Outcome.Rejected rejected
                     && rejected.rejection().reason() == Rejection.Reason.TOKEN_EXPIRED
                     && longTokens.contains(join.token());
             Violation.unless(!expired, "a token expired within seconds that is good for hours: " + command);
-        } else if (command instanceof Command.CreateToken create && create.ttl().compareTo(LONG) >= 0) {
+        } else if (command instanceof InternalCommand.CreateToken create
+                && create.ttl().compareTo(LONG) >= 0) {
             longTokens.add(create.token());
         } else {
-            Violation.unless(!(command instanceof Command.EndQuarantine), "a quarantine of hours ended: " + command);
+            Violation.unless(
+                    !(command instanceof InternalCommand.EndQuarantine), "a quarantine of hours ended: " + command);
         }
     }
 
@@ -162,7 +166,7 @@ final class FabricChecker {
     }
 
     /** Checks that a token is not used too often, by a count that does not rely on the state's own. */
-    private void countsUse(Command.JoinNode join, State after) {
+    private void countsUse(InternalCommand.JoinNode join, State after) {
         TokenId id = join.token();
         if (id == null) {
             return;

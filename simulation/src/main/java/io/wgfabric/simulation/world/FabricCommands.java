@@ -19,6 +19,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.state.State;
 import java.nio.ByteBuffer;
@@ -43,7 +44,7 @@ final class FabricCommands {
     private long tokens;
 
     static Command bootstrap() {
-        return new Command.BootstrapCluster(
+        return new InternalCommand.BootstrapCluster(
                 ClusterId.of(1),
                 List.of(Prefix.parse("10.0.0.0/27"), Prefix.parse("fd00::/64")),
                 Bytes.of(new byte[] {1}),
@@ -73,14 +74,14 @@ final class FabricCommands {
                                 dice.nextBoolean() ? null : Duration.ofHours(1 + dice.nextInt(99)));
                     case 14 -> quarantined(all, node);
                     case 15 -> new Command.RevokeToken(token(dice), dice.nextInt(6) == 0);
-                    case 16 -> new Command.UpdateNode(node.id(), ENDPOINTS, node.services());
-                    case 17 -> new Command.RecordRefusal("192.0.2.7", Rejection.Reason.NOT_ALLOWED, 1);
+                    case 16 -> new InternalCommand.UpdateNode(node.id(), ENDPOINTS, node.services());
+                    case 17 -> new InternalCommand.RecordRefusal("192.0.2.7", Rejection.Reason.NOT_ALLOWED, 1);
                     default -> rotation(all, node, dice);
                 });
     }
 
     private Command createToken(SplittableRandom dice) {
-        return new Command.CreateToken(
+        return new InternalCommand.CreateToken(
                 TokenId.of(++tokens),
                 dice.nextInt(6) == 0 ? Role.MGMT : Role.PEER,
                 null,
@@ -99,7 +100,7 @@ final class FabricCommands {
         TokenId token = token(dice);
         long number = ++nodes;
         Role role = dice.nextInt(8) == 0 ? Role.MGMT : Role.PEER;
-        Command.JoinNode join = new Command.JoinNode(
+        InternalCommand.JoinNode join = new InternalCommand.JoinNode(
                 token,
                 NodeId.of(number),
                 role,
@@ -121,7 +122,9 @@ final class FabricCommands {
         for (Node node : all) {
             if (!node.isActive()) {
                 Instant until = node.standing().until();
-                return until == null ? new Command.ReleaseNode(node.id()) : new Command.EndQuarantine(node.id(), until);
+                return until == null
+                        ? new Command.ReleaseNode(node.id())
+                        : new InternalCommand.EndQuarantine(node.id(), until);
             }
         }
         return new Command.RotateNodeKey(fallback.id());
@@ -132,9 +135,9 @@ final class FabricCommands {
             Rotation rotation = node.rotation();
             if (rotation != null) {
                 return switch (rotation.phase()) {
-                    case REKEY_SPARE -> new Command.PublishKey(node.id(), Plane.SPARE, key(dice.nextLong()));
-                    case REKEY_MAIN -> new Command.PublishKey(node.id(), Plane.MAIN, key(dice.nextLong()));
-                    default -> new Command.AdvanceRotation(node.id(), rotation.phase(), dice.nextInt(5) == 0);
+                    case REKEY_SPARE -> new InternalCommand.PublishKey(node.id(), Plane.SPARE, key(dice.nextLong()));
+                    case REKEY_MAIN -> new InternalCommand.PublishKey(node.id(), Plane.MAIN, key(dice.nextLong()));
+                    default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), dice.nextInt(5) == 0);
                 };
             }
         }

@@ -1,0 +1,80 @@
+package io.wgfabric.examples;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsServer;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.http.Handler;
+import io.wgfabric.manager.http.JdkHandler;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The shop on the JDK's own server. Boxes and staff use one port.
+ *
+ * <pre>
+ * POST /customers/CUSTOMER/orders/ORDER/BOXES    the join token
+ * GET  /customers/CUSTOMER/boxes                 names and addresses
+ * </pre>
+ */
+public final class ShopOnJdk {
+    private static final Pattern SELL = Pattern.compile("POST /customers/([^/]+)/orders/([^/]+)/([0-9]{1,6})");
+    private static final Pattern LIST = Pattern.compile("GET /customers/([^/]+)/boxes");
+
+    private final BoxShop shop;
+
+    private ShopOnJdk(BoxShop shop) {
+        this.shop = shop;
+    }
+
+    public static void main(String[] arguments) throws IOException {
+        // Without this, the JDK's server holds each small answer back for some 40 ms.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        EmbeddedManager manager = BoxShop.startManager();
+        Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
+        HttpsServer server = HttpsServer.create(manager.address(), 1_000);
+        server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
+        server.setExecutor(Executors.newFixedThreadPool(32));
+        server.createContext(Handler.API, new JdkHandler(manager.handler()));
+        server.createContext(
+                "/customers/", new ShopOnJdk(new BoxShop(manager::fabric, BoxShop.setting("SHOP_KEY")))::serve);
+        server.start();
+        var unused = manager.ready().thenRun(() -> System.out.println("The shop is open."));
+    }
+
+    private void serve(HttpExchange exchange) throws IOException {
+        String asked =
+                exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
+        Matcher sell = SELL.matcher(asked);
+        Matcher list = LIST.matcher(asked);
+        try {
+            if (!shop.isStaff(exchange.getRequestHeaders().getFirst(BoxShop.KEY_HEADER))) {
+                answer(exchange, 403, "show the shop's key");
+            } else if (sell.matches()) {
+                answer(
+                        exchange,
+                        200,
+                        shop.sell(sell.group(1), sell.group(2), Integer.parseInt(sell.group(3)))
+                                .toCompletableFuture()
+                                .join());
+            } else if (list.matches()) {
+                answer(exchange, 200, Json.mapper().writeValueAsString(shop.boxes(list.group(1))));
+            } else {
+                answer(exchange, 404, "there is no such path");
+            }
+        } catch (RuntimeException e) {
+            answer(exchange, BoxShop.statusOf(e), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void answer(HttpExchange exchange, int status, String text) throws IOException {
+        byte[] body = text.getBytes(StandardCharsets.UTF_8);
+        try (exchange) {
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+}

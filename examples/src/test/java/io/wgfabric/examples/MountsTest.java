@@ -1,0 +1,163 @@
+package io.wgfabric.examples;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpsServer;
+import io.javalin.Javalin;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.javalin.http.FabricPlugin;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.http.Handler;
+import io.wgfabric.manager.http.JdkHandler;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.InstantSource;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
+import org.springframework.boot.web.server.WebServer;
+
+/** Each server in which a manager can be mounted does all that an agent needs. */
+@Timeout(120)
+class MountsTest {
+    private enum Server {
+        JDK,
+        TOMCAT,
+        JAVALIN
+    }
+
+    private static AutoCloseable mount(Server kind, EmbeddedManager manager) throws IOException {
+        return switch (kind) {
+            case JDK -> {
+                HttpsServer server = HttpsServer.create(manager.address(), 0);
+                server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
+                server.createContext(Handler.API, new JdkHandler(manager.handler()));
+                server.start();
+                yield () -> server.stop(0);
+            }
+            case TOMCAT -> {
+                TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory();
+                new FabricOnTomcat().fabricPort(manager).customize(factory);
+                WebServer server = factory.getWebServer(new FabricOnTomcat().fabricServlet(manager));
+                server.start();
+                yield server::destroy;
+            }
+            case JAVALIN -> {
+                Javalin server = Javalin.create(config -> {
+                            config.registerPlugin(new FabricPlugin(manager));
+                            config.routes.get("/own", context -> context.result("mine"));
+                        })
+                        .start();
+                yield server::stop;
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anAgentJoinsFollowsAndRenews(Server kind, @TempDir Path folder) throws Exception {
+        String self = "127.77.1." + (1 + kind.name().length());
+        try (EmbeddedManager manager = EmbeddedManager.builder(folder.resolve("m"), List.of(self), "s".repeat(32))
+                .start()) {
+            AutoCloseable server = mount(kind, manager);
+            try (server) {
+                EmbeddedFabric fabric = manager.ready().join();
+                String token = fabric.tokens()
+                        .issue(
+                                Actor.application("test"),
+                                new RequestId("1"),
+                                NewToken.builder().uses(2).build())
+                        .toCompletableFuture()
+                        .join()
+                        .text();
+                NodeStore box = Box.join(folder, "box-1", token);
+                FabricTrust trust = new FabricTrust(
+                        box.authorities().used(), box.identity().cluster(), any -> true, InstantSource.system());
+                Client agent = new Client(
+                        self,
+                        Tls.context(
+                                box.tlsKey(),
+                                box.certificate(),
+                                box.authorities().used(),
+                                trust));
+
+                Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
+                        .body()
+                        .iterator();
+                assertTrue(lines.next().startsWith("{\"netmap\""));
+                Box.join(folder, "box-2", token);
+                assertTrue(nextNews(lines).contains("box-2"));
+
+                Bytes request =
+                        Certificates.request(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
+                assertEquals(
+                        200,
+                        agent.status(
+                                "POST",
+                                "/v1/nodes/box-1/certificate",
+                                Json.mapper().writeValueAsString(new CertificateRequest(request))));
+                assertEquals(200, agent.status("HEAD", "/v1/status", ""));
+                assertEquals(403, agent.status("GET", "/v1/nodes/box-2", ""));
+                assertEquals(404, agent.status("GET", "/v1/nothing", ""));
+                assertEquals(kind == Server.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
+                assertEquals(413, agent.status("POST", "/v1/join", "x".repeat(Handler.MAX_BODY + 1)));
+                assertEquals(401, new Client(self, Tls.context(trust)).status("GET", "/v1/status", ""));
+
+                assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
+                assertTrue(nextNews(lines).contains("\"gone\""));
+                assertTrue(!lines.hasNext(), "the stream ends");
+            }
+        }
+    }
+
+    private static String nextNews(Iterator<String> lines) {
+        return Stream.generate(lines::next)
+                .limit(30)
+                .filter(line -> !line.startsWith("{\"ping\""))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private record Client(String host, HttpClient http) {
+        Client(String host, SSLContext tls) {
+            this(host, HttpClient.newBuilder().sslContext(tls).build());
+        }
+
+        <T> HttpResponse<T> send(String method, String path, String body, HttpResponse.BodyHandler<T> answer)
+                throws Exception {
+            return http.send(
+                    HttpRequest.newBuilder(URI.create("https://" + host + ":7443" + path))
+                            .method(method, BodyPublishers.ofString(body))
+                            .build(),
+                    answer);
+        }
+
+        int status(String method, String path, String body) throws Exception {
+            return send(method, path, body, BodyHandlers.discarding()).statusCode();
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.wgfabric.core.codec;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.Version;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.Deserializers;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.ser.Serializers;
+
+/**
+ * Lets a mapper of Jackson 3 read and write the fabric's values as the REST interface does. It is a service, so {@code
+ * findAndAddModules()} and Spring Boot find it by themselves.
+ */
+public final class Jackson3Module extends JacksonModule {
+    /** Makes the module, which has no settings. */
+    public Jackson3Module() {}
+
+    @Override
+    public String getModuleName() {
+        return ForeignJson.NAME;
+    }
+
+    @Override
+    public Version version() {
+        return Version.unknownVersion();
+    }
+
+    @Override
+    public void setupModule(SetupContext setup) {
+        setup.addSerializers(new Writers());
+        setup.addDeserializers(new Readers());
+        setup.addKeyDeserializers((type, config, bean) -> !ForeignJson.isValue(type.getRawClass())
+                ? null
+                : new KeyDeserializer() {
+                    @Override
+                    public Object deserializeKey(String key, DeserializationContext context) {
+                        return read(key, type.getRawClass(), context.getParser());
+                    }
+                });
+    }
+
+    private static Object read(@Nullable Object plain, Class<?> type, JsonParser in) {
+        return ForeignJson.read(plain, type, why -> MismatchedInputException.from(in, type, why));
+    }
+
+    private static final class Writers extends Serializers.Base {
+        @Override
+        public @Nullable ValueSerializer<?> findSerializer(
+                SerializationConfig config, JavaType type, BeanDescription.Supplier bean, JsonFormat.Value format) {
+            return !ForeignJson.isValue(type.getRawClass())
+                    ? null
+                    : new ValueSerializer<Object>() {
+                        @Override
+                        public void serialize(Object value, JsonGenerator out, SerializationContext context) {
+                            context.writeValue(out, ForeignJson.plain(value));
+                        }
+                    };
+        }
+
+        @Override
+        public @Nullable ValueSerializer<?> findEnumSerializer(
+                SerializationConfig config, JavaType type, BeanDescription.Supplier bean, JsonFormat.Value format) {
+            return findSerializer(config, type, bean, format);
+        }
+    }
+
+    private static final class Readers extends Deserializers.Base {
+        @Override
+        public boolean hasDeserializerFor(DeserializationConfig config, Class<?> type) {
+            return ForeignJson.isValue(type);
+        }
+
+        @Override
+        public @Nullable ValueDeserializer<?> findBeanDeserializer(
+                JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
+            return !ForeignJson.isValue(type.getRawClass())
+                    ? null
+                    : new ValueDeserializer<Object>() {
+                        @Override
+                        public Object deserialize(JsonParser in, DeserializationContext context) {
+                            return read(context.readValue(in, Object.class), type.getRawClass(), in);
+                        }
+                    };
+        }
+
+        @Override
+        public @Nullable ValueDeserializer<?> findEnumDeserializer(
+                JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
+            return findBeanDeserializer(type, config, bean);
+        }
+    }
+}

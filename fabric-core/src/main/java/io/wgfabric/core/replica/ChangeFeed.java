@@ -1,0 +1,71 @@
+package io.wgfabric.core.replica;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Changes;
+import io.wgfabric.api.Cursor;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.RemovedNode;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.State;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads events out of the audit chain, which is replicated and numbered already; so no second history is stored. */
+final class ChangeFeed {
+    private static final int MAX_ENTRIES = 1_000;
+
+    private ChangeFeed() {}
+
+    /** Returns what follows a cursor; empty while this state has nothing newer. */
+    static Optional<Changes> after(State state, Cursor cursor) {
+        FabricView view = new StateView(state);
+        AuditChain chain = state.audit();
+        long epoch = view.edition().epoch();
+        long dropped = chain.count() - chain.entries().size();
+        if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
+            return Optional.of(new Changes(List.of(), new Cursor(epoch, chain.count()), true));
+        }
+        if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
+            return Optional.empty();
+        }
+        long last = Math.min(chain.count(), cursor.entry() + MAX_ENTRIES);
+        List<Event> events = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
+                .filter(entry -> entry.outcome().equals("accepted"))
+                .flatMap(entry -> events(entry, view))
+                .toList();
+        return Optional.of(new Changes(events, new Cursor(epoch, last), false));
+    }
+
+    private static Stream<Event> events(AuditEntry entry, FabricView view) {
+        String subject = entry.subject();
+        return switch (entry.action()) {
+            case "create-token" -> Stream.of(new Event.TokenCreated(new TokenId(subject)));
+            case "revoke-token" -> Stream.of(new Event.TokenRevoked(new TokenId(subject)));
+            case "join-node", "add-device" -> joined(new NodeId(subject), entry.actor());
+            case "set-gateways" -> imported(entry, view);
+            case "remove-node" -> Stream.of(new Event.NodeLeft(new NodeId(subject)));
+            default -> NodeId.isValid(subject) ? Stream.of(new Event.NodeChanged(new NodeId(subject))) : Stream.empty();
+        };
+    }
+
+    private static Stream<Event> joined(NodeId node, Actor by) {
+        Event joined = new Event.NodeJoined(node);
+        return by.kind() == Actor.Kind.TOKEN
+                ? Stream.of(new Event.TokenUsed(new TokenId(by.id()), node), joined)
+                : Stream.of(joined);
+    }
+
+    /** An import has one entry for all its devices, which are known by the time of their join. */
+    private static Stream<Event> imported(AuditEntry entry, FabricView view) {
+        return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
+                .filter(node -> node.isDevice() && node.joined().equals(entry.time()))
+                .map(Node::id)
+                .map(Event.NodeJoined::new);
+    }
+}

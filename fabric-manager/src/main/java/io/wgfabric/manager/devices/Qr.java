@@ -1,0 +1,62 @@
+package io.wgfabric.manager.devices;
+
+import io.nayuki.qrcodegen.QrCode;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/** A QR code (ISO/IEC 18004), dark on light whatever the colours around it are. Immutable. */
+public final class Qr {
+    /** The capacity of version 20 at level L; cameras often fail at denser codes. */
+    public static final int MAX_BYTES = 858;
+
+    /** The light margin that the standard asks for, in modules. */
+    private static final int MARGIN = 4;
+
+    private static final int PIXELS_A_MODULE = 4;
+
+    private final QrCode code;
+
+    private Qr(QrCode code) {
+        this.code = code;
+    }
+
+    /** Returns the code of a text; empty if that has more than {@link #MAX_BYTES}. */
+    public static Optional<Qr> of(String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        return bytes.length > MAX_BYTES
+                ? Optional.empty()
+                : Optional.of(new Qr(QrCode.encodeBinary(bytes, QrCode.Ecc.LOW)));
+    }
+
+    /** Returns lines for a terminal, with two modules in each character. */
+    public String text() {
+        StringBuilder text = new StringBuilder();
+        for (int y = -MARGIN; y < code.size + MARGIN; y += 2) {
+            text.append("\033[30;107m");
+            for (int x = -MARGIN; x < code.size + MARGIN; x++) {
+                text.append(" ▀▄█".charAt((code.getModule(x, y) ? 1 : 0) + (code.getModule(x, y + 1) ? 2 : 0)));
+            }
+            text.append("\033[0m\n");
+        }
+        return text.toString();
+    }
+
+    public String svg() {
+        StringBuilder path = new StringBuilder();
+        for (int y = 0; y < code.size; y++) {
+            for (int x = 0; x < code.size; x++) {
+                if (code.getModule(x, y)) {
+                    path.append('M')
+                            .append(x + MARGIN)
+                            .append(' ')
+                            .append(y + MARGIN)
+                            .append("h1v1h-1z");
+                }
+            }
+        }
+        int side = code.size + 2 * MARGIN;
+        return """
+                <svg xmlns="http://www.w3.org/2000/svg" width="%1$s" height="%1$s" viewBox="0 0 %2$s %2$s" \
+                shape-rendering="crispEdges"><path d="M0 0h%2$sv%2$sH0z" fill="#fff"/><path d="%3$s"/></svg>""".formatted(PIXELS_A_MODULE * side, side, path);
+    }
+}

@@ -1,0 +1,5 @@
+/** A manager inside an application. */
+@NullMarked
+package io.wgfabric.manager;
+
+import org.jspecify.annotations.NullMarked;

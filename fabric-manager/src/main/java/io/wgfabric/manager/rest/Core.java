@@ -1,0 +1,51 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Edition;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.Admission;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.Drift;
+import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.InstantSource;
+
+/**
+ * The parts of a manager that its REST interface uses.
+ *
+ * @param self this manager
+ * @param clock the time that the managers agree on
+ */
+public record Core(
+        ReplicatedFabric fabric,
+        ClusterKeyring keyring,
+        Admission admission,
+        TokenIssuer tokens,
+        SealingKeyRotation sealing,
+        SigningKeyRotation signing,
+        PresharedKeyIssuer preshared,
+        DeviceAdmission devices,
+        NetmapPublisher netmaps,
+        RefusalLedger refusals,
+        Presence presence,
+        Vantage vantage,
+        Drift drift,
+        NodeId self,
+        InstantSource clock) {
+
+    /** Compares what a node says that it has with what this manager would give it. */
+    public void compare(NodeId node, Heartbeat heartbeat, boolean direct) {
+        FabricView view = fabric.view();
+        netmaps.at(view, node, Edition.NONE)
+                .ifPresent(
+                        published -> drift.heard(node, heartbeat, direct, published, view.edition(), presence.now()));
+    }
+}

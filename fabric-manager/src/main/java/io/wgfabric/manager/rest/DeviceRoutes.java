@@ -1,0 +1,111 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.wire.Devices.DeviceAdded;
+import io.wgfabric.core.wire.Devices.DeviceConfig;
+import io.wgfabric.core.wire.Devices.DeviceImport;
+import io.wgfabric.core.wire.Devices.DeviceJoin;
+import io.wgfabric.core.wire.Devices.NewDevice;
+import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.manager.devices.DeviceFiles;
+import io.wgfabric.manager.devices.Qr;
+import java.security.SecureRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** The routes that add devices and set their gateways. All else is done to a device as to any node. */
+final class DeviceRoutes {
+    private final Core core;
+    private final Answers answers;
+
+    DeviceRoutes(Core core, Answers answers) {
+        this.core = core;
+        this.answers = answers;
+    }
+
+    void add(Exchange exchange) {
+        NewDevice wish = Answers.body(exchange, NewDevice.class);
+        answer(
+                exchange,
+                wish,
+                key -> core.devices().add(exchange.caller().actor(), Answers.requestId(exchange), wish, key));
+    }
+
+    void join(Exchange exchange) {
+        DeviceJoin join = Answers.body(exchange, DeviceJoin.class);
+        answer(
+                exchange,
+                join.device(),
+                key -> core.devices()
+                        .join(
+                                join,
+                                Answers.requestId(exchange),
+                                key,
+                                exchange.caller().from()));
+    }
+
+    private void answer(Exchange exchange, NewDevice wish, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
+        PublicKey given = wish.publicKey();
+        PrivateKey made = PrivateKey.generate(new SecureRandom());
+        exchange.header("Cache-Control", "no-store");
+        answers.later(exchange, admit.apply(given == null ? made.publicKey() : given), 201, config -> {
+            String file = new DeviceFiles(config, given == null ? made : null).conf();
+            made.wipe();
+            return new DeviceAdded(
+                    config,
+                    DeviceFiles.tunnelName(config.name()) + ".conf",
+                    file,
+                    given == null ? Qr.of(file).map(Qr::svg).orElse(null) : null,
+                    core.fabric()
+                            .view()
+                            .node(config.id())
+                            .filter(Node::isPending)
+                            .isPresent());
+        });
+    }
+
+    void importServer(Exchange exchange) {
+        DeviceImport server = Answers.body(exchange, DeviceImport.class);
+        answers.later(
+                exchange,
+                core.devices().importServer(exchange.caller().actor(), Answers.requestId(exchange), server),
+                200,
+                gateways -> gateways);
+    }
+
+    void gateways(Exchange exchange) {
+        answers.laterRead(exchange, answers.newest(), read -> DeviceAdmission.list(read.view()));
+    }
+
+    void setGateways(Exchange exchange) {
+        NewGateways wish = Answers.body(exchange, NewGateways.class);
+        answers.later(
+                exchange,
+                core.devices().setGateways(exchange.caller().actor(), Answers.requestId(exchange), wish),
+                200,
+                gateways -> gateways);
+    }
+
+    void keys(Exchange exchange) {
+        NodeId node =
+                NodeRoutes.find(core.fabric().view(), exchange.pathParam("id")).id();
+        exchange.header("Cache-Control", "no-store");
+        try {
+            Answers.json(
+                    exchange,
+                    200,
+                    core.devices()
+                            .keysFor(node)
+                            .orElseThrow(() -> new ProblemException(
+                                    403, Rejection.Reason.NOT_ALLOWED, "only a gateway gets these keys")));
+        } catch (CryptoException e) {
+            throw NodeRoutes.sealedAway();
+        }
+    }
+}

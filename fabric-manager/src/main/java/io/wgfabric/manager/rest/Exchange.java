@@ -1,0 +1,112 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.manager.http.Request;
+import io.wgfabric.manager.http.Response;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A request that has a route, and the answer that is made for it. Used by one thread at a time. */
+final class Exchange {
+    private final Request request;
+    private final Map<String, String> pathParams;
+    private final Caller caller;
+    private final Map<String, String> headers;
+    private int status = 200;
+    private byte[] body = new byte[0];
+    private @Nullable Consumer<Response.Output> stream;
+    private CompletionStage<?> answered = CompletableFuture.completedFuture(null);
+
+    /** @param headers those of the answer, which a refusal has too */
+    Exchange(Request request, Map<String, String> pathParams, Caller caller, Map<String, String> headers) {
+        this.headers = headers;
+        this.request = request;
+        this.pathParams = pathParams;
+        this.caller = caller;
+    }
+
+    Request request() {
+        return request;
+    }
+
+    Caller caller() {
+        return caller;
+    }
+
+    String pathParam(String name) {
+        return Objects.requireNonNull(pathParams.get(name), name);
+    }
+
+    /** Returns the first value of a parameter; empty if it has none, and null if it is not there. */
+    @Nullable String queryParam(String name) {
+        String value = valueOf(name, request.query(), "&");
+        return value == null ? null : decode(value);
+    }
+
+    @Nullable String cookie(String name) {
+        return cookie(request, name);
+    }
+
+    static @Nullable String cookie(Request request, String name) {
+        return valueOf(name, request.headers().apply("Cookie"), "; *");
+    }
+
+    private static @Nullable String valueOf(String name, @Nullable String pairs, String separator) {
+        return pairs == null
+                ? null
+                : Stream.of(pairs.split(separator, -1))
+                        .map(pair -> pair.split("=", 2))
+                        .filter(pair -> pair[0].equals(name))
+                        .map(pair -> pair.length == 1 ? "" : pair[1])
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    static String decode(String escaped) {
+        try {
+            return URLDecoder.decode(escaped, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            throw Answers.invalid("a % in a path or a query is followed by two hexadecimal digits");
+        }
+    }
+
+    /** Returns a header of the request. */
+    @Nullable String header(String name) {
+        return request.headers().apply(name);
+    }
+
+    /** Sets a header of the answer. */
+    Exchange header(String name, String value) {
+        headers.put(name, value);
+        return this;
+    }
+
+    Exchange status(int code) {
+        status = code;
+        return this;
+    }
+
+    void body(String type, byte[] bytes) {
+        header("Content-Type", type);
+        body = bytes;
+    }
+
+    void stream(Consumer<Response.Output> source) {
+        stream = source;
+    }
+
+    /** Lets the answer wait for a stage, which goes on making it. */
+    void after(CompletionStage<?> stage) {
+        answered = stage;
+    }
+
+    CompletionStage<Response> response() {
+        return answered.thenApply(done -> new Response(status, Map.of(), body, stream));
+    }
+}

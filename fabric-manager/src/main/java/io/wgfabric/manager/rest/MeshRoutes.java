@@ -1,0 +1,85 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.wire.Bodies.NewPolicy;
+import io.wgfabric.core.wire.Bodies.OnOrOff;
+import io.wgfabric.core.wire.Replies.Mesh;
+import java.time.Duration;
+
+/** The routes for the settings of the mesh as a whole. */
+final class MeshRoutes {
+
+    private final Core core;
+    private final Answers answers;
+
+    MeshRoutes(Core core, Answers answers) {
+        this.core = core;
+        this.answers = answers;
+    }
+
+    void show(Exchange exchange) {
+        answers.laterRead(exchange, answers.newest(), read -> mesh(read.view(), core.presence()));
+    }
+
+    void change(Exchange exchange) {
+        MeshPolicy policy = policy(Answers.body(exchange, NewPolicy.class));
+        RequestId request = Answers.requestId(exchange);
+        answers.later(
+                exchange,
+                core.fabric().submit(exchange.caller().actor(), request, new Command.SetMeshPolicy(policy)),
+                200,
+                outcome -> {
+                    outcome.orThrow();
+                    return mesh(core.fabric().view(), core.presence());
+                });
+    }
+
+    void setPresharedKeys(Exchange exchange) {
+        boolean on = Answers.body(exchange, OnOrOff.class).on();
+        RequestId request = Answers.requestId(exchange);
+        answers.later(
+                exchange,
+                core.preshared().set(exchange.caller().actor(), request, on),
+                200,
+                keys -> mesh(core.fabric().view(), core.presence()));
+    }
+
+    private static MeshPolicy policy(NewPolicy body) {
+        if (body.topology() == null) {
+            throw Answers.invalid("field 'topology' is missing; it is mesh or hub");
+        }
+        try {
+            return new MeshPolicy(
+                    Topology.parse(body.topology()),
+                    body.rotateEverySeconds() == null ? null : Duration.ofSeconds(body.rotateEverySeconds()));
+        } catch (IllegalArgumentException e) {
+            throw Answers.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static Mesh mesh(FabricView view, Presence presence) {
+        MeshPolicy policy = view.cluster().map(Cluster::meshPolicy).orElse(MeshPolicy.FIRST);
+        PresharedKeys preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeys.NEVER);
+        Duration every = policy.rotateEvery();
+        return new Mesh(
+                policy.topology().text(),
+                every == null ? null : every.toSeconds(),
+                view.nodes().stream()
+                        .filter(node -> node.isActive() && node.isHub())
+                        .map(Node::name)
+                        .toList(),
+                preshared.on(),
+                view.nodes().stream()
+                        .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
+                        .filter(node -> !node.keys().equals(node.keys().of(preshared.inForce())))
+                        .count());
+    }
+}

@@ -1,0 +1,128 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.RemovedNode;
+import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.wire.NodeRow;
+import io.wgfabric.core.wire.NodeRow.Status;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Puts together what the state and the heartbeats say of a node. */
+final class NodeRows {
+    static final String PENDING = "pending";
+    static final String QUARANTINED = "quarantined";
+
+    private NodeRows() {}
+
+    static NodeRow of(Node node, Core core, @Nullable Boolean stale) {
+        if (node.isDevice()) {
+            return ofDevice(node, core, stale);
+        }
+        Optional<Presence.Sighting> sighting = core.presence().last(node.id());
+        String drift = core.drift().of(node.id());
+        return NodeRow.of(
+                node,
+                standing(node, core, sighting),
+                sighting.map(seen -> seen.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
+                sighting.map(seen -> NodeRow.Heard.of(seen.heartbeat(), drift, seen.from()))
+                        .orElse(null),
+                null,
+                stale);
+    }
+
+    static NodeRow of(RemovedNode removed) {
+        return NodeRow.of(
+                removed.node(),
+                new Status("removed", removed.removed(), removed.cause(), name(removed.by())),
+                null,
+                null,
+                null,
+                null);
+    }
+
+    private static NodeRow ofDevice(Node node, Core core, @Nullable Boolean stale) {
+        Optional<Presence.Visit> visit = core.presence().visit(node.id());
+        Instant handshake = visit.map(seen -> seen.handshake().truncatedTo(ChronoUnit.SECONDS))
+                .orElse(null);
+        NodeName gateway = Optional.ofNullable(node.routes().gateway())
+                .flatMap(core.fabric().view()::node)
+                .map(Node::name)
+                .orElse(null);
+        boolean live = visit.filter(seen -> seen.isLive(core.presence().now())).isPresent();
+        Status status = new Status(
+                live ? "online" : "offline",
+                handshake == null ? node.standing().since() : handshake,
+                live ? "it has a session with a gateway" : "it has no session with a gateway",
+                null);
+        NodeRow.DeviceState state = visit.map(Presence.Visit::report)
+                .map(report -> new NodeRow.DeviceState(
+                        gateway,
+                        node.expires(),
+                        report.endpoint(),
+                        /* receivedBytes= */ report.sentBytes(),
+                        /* sentBytes= */ report.receivedBytes()))
+                .orElse(new NodeRow.DeviceState(gateway, node.expires(), null, 0, 0));
+        return NodeRow.of(
+                node, node.isActive() ? status : standing(node, core, Optional.empty()), handshake, null, state, stale);
+    }
+
+    private static Status standing(Node node, Core core, Optional<Presence.Sighting> sighting) {
+        Presence presence = core.presence();
+        String status = status(node, presence);
+        String by = node.standing().by() == null ? null : name(node.standing().by());
+        if (!node.isActive()) {
+            return new Status(
+                    status,
+                    node.standing().since(),
+                    node.standing().cause(),
+                    node.standing().until(),
+                    by);
+        }
+        String heardBy = sighting.map(
+                        seen -> "manager " + (seen.by() == null ? core.self().text() : seen.by()))
+                .orElse(null);
+        Instant silentSince = presence.silentSince(node.id());
+        return switch (presence.status(node.id())) {
+            case ONLINE -> {
+                Instant since = sighting.map(Presence.Sighting::since).orElse(silentSince);
+                Optional<String> twice = core.vantage().twins().of(node.id());
+                if (twice.isPresent()) {
+                    yield new Status(status, since, twice.get(), heardBy);
+                }
+                yield since.isBefore(node.standing().since())
+                        ? new Status(
+                                status, node.standing().since(), node.standing().cause(), by)
+                        : new Status(status, since, "its heartbeats arrive", heardBy);
+            }
+            case SUSPECT ->
+                sighting.isEmpty()
+                        ? new Status(status, silentSince, "no heartbeat yet", null)
+                        : new Status(
+                                status, silentSince.plus(Presence.SUSPECT_AFTER), silence(presence, node), heardBy);
+            case OFFLINE ->
+                new Status(status, silentSince.plus(Presence.OFFLINE_AFTER), silence(presence, node), heardBy);
+        };
+    }
+
+    private static String silence(Presence presence, Node node) {
+        return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
+    }
+
+    private static String name(Actor actor) {
+        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.id();
+    }
+
+    static String status(Node node, Presence presence) {
+        return switch (node.state()) {
+            case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
+            case PENDING -> PENDING;
+            case QUARANTINED -> QUARANTINED;
+        };
+    }
+}

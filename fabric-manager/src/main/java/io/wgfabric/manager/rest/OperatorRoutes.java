@@ -1,0 +1,111 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.wire.Bodies.NewOperator;
+import io.wgfabric.core.wire.OperatorCreated;
+import io.wgfabric.core.wire.OperatorRow;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The routes for operators. */
+final class OperatorRoutes {
+
+    private final Core core;
+    private final Answers answers;
+
+    OperatorRoutes(Core core, Answers answers) {
+        this.core = core;
+        this.answers = answers;
+    }
+
+    void create(Exchange exchange) {
+        Operator operator = operator(Answers.body(exchange, NewOperator.class));
+        answers.later(
+                exchange,
+                core.fabric()
+                        .submit(exchange.caller().actor(), Answers.requestId(exchange), new CreateOperator(operator)),
+                201,
+                outcome -> {
+                    outcome.orThrow();
+                    return created(operator, core.fabric().view(), core.keyring());
+                });
+    }
+
+    void list(Exchange exchange) {
+        answers.laterRead(
+                exchange,
+                answers.newest(),
+                read -> Answers.page(
+                        exchange,
+                        read,
+                        read.view().operators().stream(),
+                        operator -> operator.id().text(),
+                        OperatorRow::of));
+    }
+
+    void revoke(Exchange exchange) {
+        Caller caller = exchange.caller();
+        RequestId request = Answers.requestId(exchange);
+        answers.laterEmpty(
+                exchange,
+                lookUp(exchange.pathParam("operator"))
+                        .thenCompose(
+                                operator -> core.fabric().submit(caller.actor(), request, new RevokeOperator(operator)))
+                        .thenApply(outcome -> outcome.orThrow()));
+    }
+
+    /**
+     * Returns the id of the named operator. An id is returned unchecked, so that a repeat gets the first answer from
+     * the command; a name is looked up here.
+     */
+    private CompletionStage<OperatorId> lookUp(String named) {
+        return OperatorId.isValid(named)
+                ? CompletableFuture.completedFuture(new OperatorId(named))
+                : answers.newest().thenApply(read -> byName(read.view(), named));
+    }
+
+    private static OperatorId byName(FabricView view, String name) {
+        return view.operators().stream()
+                .filter(operator -> operator.name().equals(name))
+                .map(Operator::id)
+                .findFirst()
+                .orElseThrow(() -> new RejectedException(new Rejection(
+                        Reason.OPERATOR_UNKNOWN, "no operator has this id or name; see 'fabric operator list'")));
+    }
+
+    private static Operator operator(NewOperator body) {
+        try {
+            return body.operator();
+        } catch (IllegalArgumentException e) {
+            throw Answers.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static OperatorCreated created(Operator operator, FabricView view, ClusterKeyring keyring) {
+        return new OperatorCreated(
+                operator.id(),
+                operator.name(),
+                operator.access().text(),
+                keyring.cluster(),
+                view.managers().stream()
+                        .filter(Node::isActive)
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerServices::api)
+                        .toList(),
+                Certificates.encode(keyring.authority().certificate()));
+    }
+}

@@ -1,0 +1,189 @@
+package io.wgfabric.manager.rest;
+
+import static io.wgfabric.core.wire.ProblemType.HEADERS_TOO_LARGE;
+import static io.wgfabric.core.wire.ProblemType.INTERNAL;
+import static io.wgfabric.core.wire.ProblemType.METHOD_NOT_ALLOWED;
+import static io.wgfabric.core.wire.ProblemType.NOT_FOUND;
+import static io.wgfabric.core.wire.ProblemType.NO_MAJORITY;
+import static io.wgfabric.core.wire.ProblemType.OUTCOME_UNKNOWN;
+import static io.wgfabric.core.wire.ProblemType.TOO_LARGE;
+import static io.wgfabric.core.wire.ProblemType.TOO_SLOW;
+import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
+import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
+
+import io.wgfabric.api.Edition;
+import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Revision;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.http.Handler;
+import io.wgfabric.manager.http.Response;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A problem document (RFC 9457), which says what went wrong.
+ *
+ * @param type {@code urn:wgfabric:problem:SLUG}; stable, clients decide by it
+ * @param detail one line for people: what is wrong and what to do
+ * @param epoch the epoch of the state that a node's exclusion was read from; null for all other problems
+ * @param revision the revision of that state, so that a node which knows a newer one ignores the problem
+ */
+public record Problem(
+        String type,
+        String title,
+        int status,
+        String detail,
+        @Nullable Long epoch,
+        @Nullable Revision revision) {
+    /** The media type of problems. */
+    public static final String MEDIA_TYPE = "application/problem+json";
+
+    static final String PREFIX = "urn:wgfabric:problem:";
+
+    /** Returns the last parts of all types of problems. */
+    static SortedSet<String> slugs() {
+        return Stream.concat(
+                        Stream.of(ProblemType.values()).map(ProblemType::slug),
+                        Stream.of(Reason.values()).map(Reason::slug))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /**
+     * Returns the problem for a request that the server itself refuses. A status without a type of its own counts as a
+     * malformed request, or as a failure of the server.
+     */
+    public static Problem ofHttp(int status) {
+        return switch (status) {
+            case 404 -> of(404, NOT_FOUND, "there is no such path");
+            case 405 -> of(405, METHOD_NOT_ALLOWED, "this path does not take this method");
+            case 408 -> of(408, TOO_SLOW, "the request took too long to arrive");
+            case 413 -> of(413, TOO_LARGE, "a request has at most " + Handler.MAX_BODY + " bytes");
+            case 414 -> of(414, URI_TOO_LONG, "the path is too long");
+            case 431 ->
+                of(
+                        431,
+                        HEADERS_TOO_LARGE,
+                        "the headers of a request have at most " + RestService.MAX_HEADERS + " bytes");
+            case 503 -> of(503, UNAVAILABLE, "this manager cannot answer now; ask again, or ask another");
+            default -> status < 500 ? of(400, Reason.INVALID, "the request is malformed, or broke off") : ofFailure();
+        };
+    }
+
+    private static Problem ofFailure() {
+        return of(500, INTERNAL, "this manager failed to answer; its log says why");
+    }
+
+    static Problem of(int status, ProblemType type, String detail) {
+        return of(status, type.slug(), detail, Edition.NONE);
+    }
+
+    public static Problem of(int status, Reason reason, String detail) {
+        return of(status, reason.slug(), detail, Edition.NONE);
+    }
+
+    /** Returns a problem that follows from this state; other managers may know a newer one. */
+    static Problem asOf(Edition edition, int status, ProblemType type, String detail) {
+        return of(status, type.slug(), detail, edition);
+    }
+
+    static Problem of(Rejection rejection) {
+        return of(status(rejection.reason().category()), rejection.reason(), rejection.message());
+    }
+
+    private static Problem of(int status, String slug, String detail, Edition edition) {
+        boolean known = !edition.equals(Edition.NONE);
+        return new Problem(
+                PREFIX + slug,
+                slug.replace('-', ' '),
+                status,
+                detail,
+                known ? edition.epoch() : null,
+                known ? edition.revision() : null);
+    }
+
+    /** Returns the problem for anything that a handler threw. */
+    public static Problem of(Throwable thrown) {
+        Throwable cause = unwrap(thrown);
+        if (cause instanceof ProblemException refused) {
+            return refused.problem();
+        }
+        if (cause instanceof RejectedException rejected) {
+            return of(rejected.rejection());
+        }
+        if (cause instanceof LogException failed) {
+            return of(failed);
+        }
+        if (cause instanceof TimeoutException) {
+            return of(503, OUTCOME_UNKNOWN, "the managers did not answer in time; ask again under the same request id");
+        }
+        return ofFailure();
+    }
+
+    private static Problem of(LogException failed) {
+        if (failed.isWithoutMajority()) {
+            return of(503, NO_MAJORITY, failed.getMessage() + "; if they are lost for good: fabric server recover");
+        }
+        String message = failed.getMessage() == null ? "" : ": " + failed.getMessage();
+        return switch (failed.outcome()) {
+            case NOT_APPLIED ->
+                of(503, UNAVAILABLE, "the managers cannot decide now" + message + "; nothing was changed, ask again");
+            case UNKNOWN ->
+                of(
+                        503,
+                        OUTCOME_UNKNOWN,
+                        "it is not known whether this took effect" + message
+                                + "; ask again under the same Idempotency-Key");
+        };
+    }
+
+    static Throwable unwrap(Throwable thrown) {
+        Throwable cause = thrown;
+        while ((cause instanceof CompletionException || cause instanceof ExecutionException)
+                && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause;
+    }
+
+    private static int status(Rejection.Category category) {
+        return switch (category) {
+            case INVALID -> 400;
+            case DENIED -> 403;
+            case NOT_FOUND -> 404;
+            case CONFLICT, EXHAUSTED -> 409;
+            case UNAVAILABLE -> 503;
+        };
+    }
+
+    String slug() {
+        return type.substring(PREFIX.length());
+    }
+
+    /** Returns this problem as a response. */
+    public Response response() {
+        Map<String, String> headers = new LinkedHashMap<>(headers());
+        headers.put("Content-Type", MEDIA_TYPE);
+        return new Response(status, headers, Json.mapper().writeValueAsBytes(this), null);
+    }
+
+    /** Returns the headers that are sent with the problem. */
+    private Map<String, String> headers() {
+        return switch (status) {
+            case 401 -> Map.of("WWW-Authenticate", "Bearer");
+            case 429, 503 -> Map.of("Retry-After", RestService.RETRY_AFTER);
+            default -> Map.of();
+        };
+    }
+}

@@ -1,0 +1,50 @@
+package io.wgfabric.manager.server;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.Provider;
+import java.security.Security;
+import java.util.ServiceLoader;
+
+/**
+ * Installs the Amazon Corretto Crypto Provider, which signs, verifies and agrees on keys in native code. Java's own
+ * provider needs several times as long, and much longer in a process that has just started, which is when all agents
+ * come back. Everything also works without it, on another platform.
+ */
+public final class NativeCrypto {
+    private static final Logger LOGGER = System.getLogger(NativeCrypto.class.getName());
+    private static final String PROVIDER = "com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider";
+
+    /** The system property with the curves that TLS uses to agree on keys. */
+    private static final String GROUPS = "jdk.tls.namedGroups";
+
+    /** The curve that the provider is fast at; every TLS implementation must have it (RFC 8446 section 9.1). */
+    private static final String P256 = "secp256r1";
+
+    private NativeCrypto() {}
+
+    /**
+     * Prefers the provider in this whole process, if it exists and can be loaded. This must be called before anything
+     * else uses cryptography, and only by programs: a library leaves the choice to its application.
+     *
+     * @return whether it is used from now on
+     */
+    public static boolean install() {
+        try {
+            for (Provider provider : ServiceLoader.load(Provider.class)) {
+                // If its native library cannot be loaded, the provider exists but offers nothing.
+                if (provider.getClass().getName().equals(PROVIDER)
+                        && provider.getService("Signature", "SHA256withECDSA") != null) {
+                    Security.insertProviderAt(provider, 1);
+                    if (System.getProperty(GROUPS) == null) {
+                        System.setProperty(GROUPS, P256);
+                    }
+                    return true;
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            LOGGER.log(Level.DEBUG, "Java's own cryptography is used: {0}", e.toString());
+        }
+        return false;
+    }
+}

@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.wgfabric</groupId>
+    <artifactId>wireguard-fabric</artifactId>
+    <version>0.1.0</version>
+  </parent>
+
+  <artifactId>fabric-test</artifactId>
+  <name>WireGuard Fabric Test Helpers</name>
+  <description>A clock and peers for the unit tests of applications that embed the library.</description>
+
+  <properties>
+    <module.name>io.wgfabric.test</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-core</artifactId>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,83 @@
+package io.wgfabric.test;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.wire.JoinRequest;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+
+/**
+ * A peer that joins as an agent does and makes no interface: its keys are random, and no packet flows. It always asks
+ * under the same request id with the same keys, so a second join with one token is a repeat of the first.
+ */
+public final class TestPeer {
+    private final NodeName name;
+    private final RequestId request = new RequestId(UUID.randomUUID().toString());
+    private final NodeKeys keys = new NodeKeys(randomKey(), randomKey());
+    private final Bytes certificateRequest = Certificates.request(Keys.generateP256());
+
+    public TestPeer(String name) {
+        this.name = new NodeName(name);
+    }
+
+    private static PublicKey randomKey() {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        new SecureRandom().nextBytes(bytes);
+        return PublicKey.of(bytes);
+    }
+
+    /** Returns the request that it sends to join, for an application that takes it by a way of its own. */
+    public JoinRequest request(String token) {
+        return new JoinRequest(
+                request,
+                token,
+                Role.PEER,
+                name,
+                keys,
+                new NodeEndpoints(List.of(), 51820, 51821),
+                null,
+                certificateRequest);
+    }
+
+    /** @throws io.wgfabric.api.RejectedException if it is refused */
+    public Node join(EmbeddedFabric fabric, String token) {
+        try {
+            return fabric.admission()
+                    .join(request(token), "192.0.2.1")
+                    .toCompletableFuture()
+                    .join()
+                    .node();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    /**
+     * Returns the configuration that it would set up now, verified as an agent does. Empty if it is no active node: it
+     * has not joined, waits for approval, is in quarantine or was removed.
+     */
+    public Optional<Netmap> netmap(EmbeddedFabric fabric) {
+        FabricView view = fabric.fabric().view();
+        NetmapVerifier verifier =
+                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::authorities, view::time);
+        return view.node(name)
+                .filter(Node::isActive)
+                .flatMap(node -> fabric.netmaps().signed(view, node.id()))
+                .map(verifier::verify);
+    }
+}

@@ -1,0 +1,150 @@
+package io.wgfabric.javalin.http;
+
+import io.javalin.Javalin;
+import io.wgfabric.core.crypto.ShownCertificate;
+import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.server.Front;
+import io.wgfabric.manager.server.ServerPorts;
+import io.wgfabric.manager.server.Settings;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
+import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.BlockingArrayQueue;
+import org.eclipse.jetty.util.VirtualThreads;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/** The HTTP server of a standalone manager: TLS 1.3 only, HTTP/2 and HTTP/1.1 by ALPN. Serves from start to close. */
+public final class RestServer implements AutoCloseable {
+    /** Starts this server for a manager, at the address and the port of its settings. */
+    public static final Front FRONT = new Front() {
+        @Override
+        public void check(Settings settings) throws IOException {
+            ServerPorts.checkRest(settings);
+        }
+
+        @Override
+        public AutoCloseable serve(
+                RestService service, ShownCertificate keys, X509ExtendedTrustManager trust, Settings settings) {
+            return start(
+                    service,
+                    Tls.context(keys, trust),
+                    InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
+                    ConnectionLimits.DEFAULT);
+        }
+    };
+
+    private static final int MAX_THREADS = 64;
+    private static final int MIN_THREADS = 4;
+    private static final int MAX_STREAMS = 128;
+
+    /** The most tasks that may wait for a thread. */
+    private static final int MAX_QUEUE = 4_096;
+
+    private final Javalin javalin;
+    private final RestService service;
+
+    private RestServer(Javalin javalin, RestService service) {
+        this.javalin = javalin;
+        this.service = service;
+    }
+
+    /** @param address with port 0 for any that is free */
+    public static RestServer start(
+            RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
+        ConnectionGuard guard =
+                new ConnectionGuard(new JettyHandler("", service, limits, service::refuse), limits, service);
+        service.measureNewcomers(guard::newcomers);
+        Javalin javalin = Javalin.create(config -> {
+            config.startup.showJavalinBanner = false;
+            config.startup.showOldJavalinVersionWarning = false;
+            config.startup.startupWatcherEnabled = false;
+            config.jetty.threadPool = threads();
+            config.jetty.modifyHttpConfiguration(http -> {
+                http.setSendServerVersion(false);
+                http.setSendDateHeader(false);
+                http.setRequestHeaderSize(RestService.MAX_HEADERS);
+            });
+            config.jetty.modifyServer(server -> {
+                server.setErrorHandler(new ProblemErrors(service));
+                server.setHandler(guard);
+            });
+            config.jetty.addConnector((server, http) -> {
+                ServerConnector connector = connector(server, http, tls, address);
+                connector.setIdleTimeout(limits.idle().toMillis());
+                connector.addBean(guard, false);
+                connector.addBean(new NetworkConnectionLimit(limits.connections(), connector));
+                return connector;
+            });
+        });
+        RestServer rest = new RestServer(javalin, service);
+        try {
+            javalin.start();
+        } catch (RuntimeException e) {
+            rest.close();
+            throw e;
+        }
+        return rest;
+    }
+
+    private static QueuedThreadPool threads() {
+        QueuedThreadPool threads =
+                new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new BlockingArrayQueue<>(MAX_QUEUE));
+        threads.setName("fabric-rest");
+        threads.setDaemon(true);
+        if (VirtualThreads.areSupported()) {
+            threads.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
+        }
+        return threads;
+    }
+
+    static ServerConnector connector(
+            Server server, HttpConfiguration given, SSLContext tls, InetSocketAddress address) {
+        SslContextFactory.Server ssl = new SslContextFactory.Server();
+        ssl.setSslContext(tls);
+        ssl.setIncludeProtocols("TLSv1.3");
+        ssl.setWantClientAuth(true);
+        HttpConfiguration http = new HttpConfiguration(given);
+        // Nodes are known by their identity, not by a host name, so there is no name to check.
+        http.addCustomizer(new SecureRequestCustomizer(false));
+        HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
+        h2.setMaxConcurrentStreams(MAX_STREAMS);
+        // Watch streams live for ever; their pings and the stall limit take the place of an idle timeout.
+        h2.setStreamIdleTimeout(-1);
+        ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
+        alpn.setDefaultProtocol("http/1.1");
+        ConnectionFactory[] protocols = {
+            new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
+        };
+        ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
+                ? new PacedConnector(server, threads, protocols)
+                : new ServerConnector(server, protocols);
+        connector.setHost(address.getHostString());
+        connector.setPort(address.getPort());
+        return connector;
+    }
+
+    /** Returns the port that it listens at. */
+    public int port() {
+        return javalin.port();
+    }
+
+    /** Ends the service first, so that its streams are dropped and the server need not wait for them. */
+    @Override
+    public void close() {
+        service.close();
+        javalin.stop();
+    }
+}

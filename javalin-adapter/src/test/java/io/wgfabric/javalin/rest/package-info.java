@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.javalin.rest;
-
-import org.jspecify.annotations.NullMarked;

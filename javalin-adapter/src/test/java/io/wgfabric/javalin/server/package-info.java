@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.javalin.server;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.manager.rest;
+
+import org.jspecify.annotations.NullMarked;

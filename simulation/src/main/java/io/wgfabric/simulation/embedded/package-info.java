@@ -1,5 +1,0 @@
-/** Helps unit tests of applications that embed the library: a clock that they set, and peers without interfaces. */
-@NullMarked
-package io.wgfabric.simulation.embedded;
-
-import org.jspecify.annotations.NullMarked;
