@@ -56,6 +56,8 @@
     <fabric.test.forks>4</fabric.test.forks>
     <!-- The name of a jar on the module path. -->
     <module.name>io.wgfabric.unpublished</module.name>
+    <!-- Only what is shipped as a program has an SBOM; the libraries have their POMs. -->
+    <cyclonedx.skip>true</cyclonedx.skip>
     <!-- Set by the coverage agent; empty where it does not run. -->
     <jacoco.argLine/>
 

@@ -13,6 +13,10 @@
   <packaging>pom</packaging>
   <description>What is installed: an archive for every Linux, and a package for Debian. A part of the build with -Pdist alone.</description>
 
+  <properties>
+    <cyclonedx.skip>false</cyclonedx.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.slf4j</groupId>

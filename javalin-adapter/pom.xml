@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.wgfabric.javalin</module.name>
+    <cyclonedx.skip>false</cyclonedx.skip>
   </properties>
 
   <dependencies>

@@ -40,6 +40,11 @@ class EdgeBoxesCheck {
                 FabricNode other = shop.manager();
                 tell("a decision without " + member, Times.of(() -> Shops.sell(other, "acme", "without-" + member, 1)));
                 assertReach(globex);
+                FabricNode late = shop.addPeer(
+                        new JoinToken("late", Shops.sell(other, "globex", "late-" + member, 1)), List.of());
+                tell(
+                        "a box that joins then reaches another after",
+                        late.machine().awaitAnswer(globex.get(0).v4()));
                 member.restart();
             }
             shop.managers().forEach(FabricNode::kill);
@@ -65,11 +70,12 @@ class EdgeBoxesCheck {
     private static void assertApart(List<FabricNode> own, List<FabricNode> others) {
         List<Address> outside = others.stream().map(FabricNode::v4).toList();
         assertReach(own);
-        for (FabricNode box : own) {
+        Parallel.map(own, box -> {
             assertEquals(Set.copyOf(outside), box.machine().unreachable(outside));
             String status = box.fabric("peer", "status", "-o", "json").toString();
             others.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
-        }
+            return box;
+        });
     }
 
     private static void assertReach(List<FabricNode> own) {

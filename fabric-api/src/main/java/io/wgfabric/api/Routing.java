@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param approved those of them that the others send to it, as an operator has allowed
  * @param standby those of the approved ones that another router of the site carries now; null for none
  * @param gateway the gateway that carries a device now; a gateway names itself, and other nodes have null
+ * @param bypassed true while spokes use other hubs, since the agent of this one has long been silent; else null
  */
 public record Routing(
         @Nullable Boolean hub,
         List<Prefix> offered,
         List<Prefix> approved,
         @Nullable List<Prefix> standby,
-        @Nullable NodeId gateway) {
+        @Nullable NodeId gateway,
+        @Nullable Boolean bypassed) {
     /** The routing of a node of which nothing was said. */
     public static final Routing NONE = new Routing(null, List.of(), List.of());
 
@@ -38,7 +40,7 @@ public record Routing(
 
     /** Makes the routing of a node that stands by for nobody and has nothing to do with devices. */
     public Routing(@Nullable Boolean hub, List<Prefix> offered, List<Prefix> approved) {
-        this(hub, offered, approved, null, null);
+        this(hub, offered, approved, null, null, null);
     }
 
     /** Returns the approved networks that the others send to this node now. */
@@ -55,15 +57,23 @@ public record Routing(
         List<Prefix> idle = approved.stream()
                 .filter(each -> each.equals(network) ? !carries : !before.contains(each))
                 .toList();
-        return new Routing(hub, offered, approved, idle, gateway);
+        return new Routing(hub, offered, approved, idle, gateway, bypassed);
     }
 
     public Routing withGateway(@Nullable NodeId node) {
-        return new Routing(hub, offered, approved, standby, node);
+        return new Routing(hub, offered, approved, standby, node, bypassed);
+    }
+
+    public boolean isBypassed() {
+        return Boolean.TRUE.equals(bypassed);
+    }
+
+    public Routing withBypassed(boolean now) {
+        return new Routing(hub, offered, approved, standby, gateway, now ? Boolean.TRUE : null);
     }
 
     public Routing withHub(boolean told) {
-        return new Routing(told, offered, approved, standby, gateway);
+        return new Routing(told, offered, approved, standby, gateway, bypassed);
     }
 
     /**
@@ -71,10 +81,10 @@ public record Routing(
      */
     public Routing withOffered(List<Prefix> networks) {
         return new Routing(
-                hub, networks, approved.stream().filter(networks::contains).toList(), standby, gateway);
+                hub, networks, approved.stream().filter(networks::contains).toList(), standby, gateway, bypassed);
     }
 
     public Routing withApproved(List<Prefix> networks) {
-        return new Routing(hub, offered, networks, standby, gateway);
+        return new Routing(hub, offered, networks, standby, gateway, bypassed);
     }
 }

@@ -186,7 +186,7 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private void live() {
-        String end = "it was closed";
+        String end = "its thread has failed";
         try (FabricServer server = openPatiently()) {
             tell(
                     Phase.READY,
@@ -198,7 +198,7 @@ public final class EmbeddedManager implements AutoCloseable {
                     ? "it was removed from the cluster"
                     : "its replica has stopped: " + server.haltedBy();
         } catch (InterruptedException e) {
-            LOGGER.log(Level.DEBUG, "the manager is closed");
+            end = "it was closed";
         } finally {
             tell(Phase.STOPPED, end);
             ready.completeExceptionally(new UnavailableException("this manager does not serve: " + end, false, null));

@@ -119,6 +119,9 @@ class EmbeddedManagerTest {
 
         third = start(3);
         awaitWord(third, "waiting for a majority");
+        stop(third);
+        third = start(3);
+        awaitWord(third, "waiting for a majority");
         // The member that founded has lost its disk, and must not found again.
         first = start(member(1, "new-disk", all, SECRET));
         awaitWord(first, "does not answer");

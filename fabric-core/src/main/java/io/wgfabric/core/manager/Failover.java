@@ -5,8 +5,10 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import java.time.Duration;
@@ -18,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which router carries a network, and which gateway a device. The leader decides for all, since WireGuard takes
+ * Decides which router carries a network, which gateway a device, and which hubs the spokes use. The leader decides for all, since WireGuard takes
  * an address from one peer only. Nothing moves back by itself: a move ends the connections that the router had
  * translated. One instance serves one moment.
  */
@@ -28,6 +30,13 @@ public final class Failover {
 
     /** The silence after which such a node has failed. It is longer than the node needs to turn from a dead manager. */
     static final Duration SILENT_AFTER = Duration.ofSeconds(6);
+
+    /**
+     * The silence after which spokes leave a hub. Its interface may go on answering, but learns no keys, so nodes that
+     * join or rotate would reach nobody. This is longer than a restart, which costs no packet, and shorter than a
+     * rotation waits ({@link Conductor#LEFT_BEHIND_AFTER}).
+     */
+    static final Duration BYPASS_AFTER = Duration.ofSeconds(40);
 
     /** The fitness of a router for a network, the worst first. */
     private enum Health {
@@ -97,7 +106,43 @@ public final class Failover {
                 commands.add(new InternalCommand.MoveDevices(gateway, arrived));
             }
         }
+        commands.addAll(bypasses());
         return commands;
+    }
+
+    private List<Command> bypasses() {
+        boolean wanted = view.cluster()
+                .filter(cluster -> cluster.level() >= Levels.TENANTS
+                        && cluster.meshPolicy().topology() == Topology.HUB)
+                .isPresent();
+        boolean replaceable = wanted && view.routers().stream().anyMatch(this::isSteadyHub);
+        List<Command> commands = new ArrayList<>();
+        for (Node hub : view.routers()) {
+            if (hub.routes().isBypassed()) {
+                if (!wanted || hub.isGateway() || (presence.last(hub.id()).isPresent() && !isSilent(hub))) {
+                    commands.add(new InternalCommand.BypassHub(hub.id(), false));
+                }
+            } else if (replaceable
+                    && hub.isActive()
+                    && hub.isHub()
+                    && !hub.isGateway()
+                    && presence.silence(hub.id()).compareTo(BYPASS_AFTER) >= 0) {
+                commands.add(new InternalCommand.BypassHub(hub.id(), true));
+            }
+        }
+        return commands;
+    }
+
+    /** Whether a hub forwards, and has been heard for so long that the others would have been heard too. */
+    private boolean isSteadyHub(Node hub) {
+        return hub.isActive()
+                && hub.isHub()
+                && !hub.routes().isBypassed()
+                && !isSilent(hub)
+                && presence.last(hub.id())
+                        .filter(seen -> !seen.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
+                                && !seen.since().plus(Presence.OFFLINE_AFTER).isAfter(seen.at()))
+                        .isPresent();
     }
 
     /** Returns the router that is fitter for a network than the one that carries it. */

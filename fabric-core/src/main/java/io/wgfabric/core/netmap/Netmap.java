@@ -291,7 +291,7 @@ public record Netmap(
                     node.joined().truncatedTo(ChronoUnit.MILLIS),
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
-                    node.routes().hub(),
+                    node.routes().isBypassed() ? Boolean.FALSE : node.routes().hub(),
                     node.routes().carried().isEmpty() ? null : node.routes().carried(),
                     tags,
                     node.routes().gateway());

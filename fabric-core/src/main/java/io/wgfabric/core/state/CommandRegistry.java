@@ -183,7 +183,8 @@ public final class CommandRegistry {
                     c -> new Need(c.device().id(), null, true, true),
                     DeviceRules::add),
             kind("move-devices/1", 7, InternalCommand.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move),
-            kind("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantRules::add));
+            kind("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantRules::add),
+            kind("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), MeshRules::bypass));
 
     private static final Map<Class<?>, Kind<?>> BY_TYPE =
             KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));

@@ -368,4 +368,11 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(tag);
         }
     }
+
+    /** Lets the spokes use other hubs than this one, or this one again. */
+    record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
+        public BypassHub {
+            Objects.requireNonNull(node);
+        }
+    }
 }

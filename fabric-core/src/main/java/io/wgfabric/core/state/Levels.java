@@ -14,7 +14,7 @@ package io.wgfabric.core.state;
  *       admin.
  *   <li>6: private domains have name servers of their own.
  *   <li>7: devices and their gateways; several routers for one network.
- *   <li>8: tenants.
+ *   <li>8: tenants; a hub whose agent is dead is bypassed.
  * </ul>
  */
 public final class Levels {
@@ -41,7 +41,7 @@ public final class Levels {
     /** The level from which on the networks of two nodes overlap only if an operator says that they are one site. */
     public static final int SITES = 7;
 
-    /** The level from which on a cluster with tenants keeps the topology of hubs. */
+    /** The level from which on a cluster with tenants keeps the topology of hubs, and silent hubs are bypassed. */
     public static final int TENANTS = 8;
 
     private Levels() {}

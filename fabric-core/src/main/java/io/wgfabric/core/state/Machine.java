@@ -89,7 +89,9 @@ public final class Machine {
 
     /** Whether nobody decided this: a node did it to itself, or the fabric goes on with what was decided before. */
     private static boolean isRoutine(Actor actor, Command command, boolean refused) {
-        if (command instanceof InternalCommand.MoveDevices || command instanceof InternalCommand.UseRouter) {
+        if (command instanceof InternalCommand.BypassHub
+                || command instanceof InternalCommand.MoveDevices
+                || command instanceof InternalCommand.UseRouter) {
             return true;
         }
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;

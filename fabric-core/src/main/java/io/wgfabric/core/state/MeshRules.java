@@ -88,6 +88,17 @@ final class MeshRules {
         return Verdict.accepted(node.id(), command.hub() ? "is a hub" : "is no hub");
     }
 
+    static Verdict bypass(Draft draft, InternalCommand.BypassHub command) {
+        Node node = draft.nodes().get(command.node());
+        if (node == null) {
+            return NodeRules.unknown(command.node());
+        }
+        draft.changeNode(node.withRouting(node.routes().withBypassed(command.bypassed())));
+        return Verdict.accepted(
+                node.id(),
+                command.bypassed() ? "its agent is silent, so spokes use other hubs" : "spokes may use it again");
+    }
+
     private static Verdict lastHub(Node node) {
         return Verdict.refused(
                 node.id(),

@@ -7,6 +7,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Device;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.Gateways;
+import io.wgfabric.api.MeshPolicy;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -15,6 +16,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.api.Topology;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.Presence;
@@ -202,5 +204,34 @@ class FailoverTest {
         assertEquals(List.of(), calls(true));
         pass(10, SECOND, FIRST);
         assertEquals(SECOND, node(PHONE).routes().gateway());
+    }
+
+    private List<NodeId> hubsOfSpokes() {
+        return Netmap.of(fabric.view()).orElseThrow().members().stream()
+                .filter(Netmap.Member::isHub)
+                .map(Netmap.Member::id)
+                .toList();
+    }
+
+    @Test
+    void spokesLeaveAHubThatIsLongSilentWhileAnotherIsHeard() {
+        NodeId third = NodeId.of(3);
+        submit(new Commands().createToken(2, Role.PEER, 1));
+        submit(Commands.joinNode(TokenId.of(2), 3, Role.PEER));
+        submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
+        submit(new Command.SetHub(third, true));
+        submit(new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
+        pass(5, FIRST, SECOND, third);
+        pass(30, FIRST, SECOND);
+        assertEquals(List.of(FIRST, SECOND, third), hubsOfSpokes(), "it may be starting again");
+        pass(15, FIRST, SECOND);
+        assertEquals(List.of(FIRST, SECOND), hubsOfSpokes());
+        pass(2, FIRST, SECOND, third);
+        assertEquals(List.of(FIRST, SECOND, third), hubsOfSpokes());
+
+        pass(60);
+        pass(4, FIRST);
+        assertEquals(
+                List.of(FIRST, SECOND, third), hubsOfSpokes(), "all were silent, so the managers' line had failed");
     }
 }

@@ -70,6 +70,7 @@ public final class GoldenState {
         all.put("state-1-policy", withPolicy());
         all.put("state-1-running", States.with(state(), requests().at(LATER)));
         all.put("state-1-devices", withDevice());
+        all.put("state-1-bypassed", withBypassedHub());
         return all;
     }
 
@@ -184,6 +185,15 @@ public final class GoldenState {
         return state(Sealing.FIRST, TreePMap.singleton(SigningKey.TOKEN, new SigningKeys(1, 2, 2, LATER)));
     }
 
+    private static State withBypassedHub() {
+        State plain = state();
+        Node hub = Objects.requireNonNull(plain.nodes().get(NODE));
+        return with(
+                Objects.requireNonNull(plain.cluster()),
+                plain.keyring().secrets(),
+                plain.nodes().plus(NODE, hub.withRouting(hub.routes().withBypassed(true))));
+    }
+
     private static State withDevice() {
         State plain = state();
         List<Prefix> site = List.of(Prefix.parse("192.168.7.0/24"));
@@ -194,7 +204,7 @@ public final class GoldenState {
                 new Node.Origin(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
                 new Node.Standing(Node.State.ACTIVE, TIME, "joined", null, null),
                 new Node.Keying(new NodeKeys(key(9), key(9)), null, null),
-                new Node.Reach(NodeEndpoints.NONE, null, new Routing(null, site, site, site, NODE)));
+                new Node.Reach(NodeEndpoints.NONE, null, new Routing(null, site, site, site, NODE, null)));
         return with(
                 Objects.requireNonNull(plain.cluster()).withGateways(GoldenValues.GATEWAYS),
                 plain.keyring().secrets(),

@@ -295,12 +295,18 @@ final class Launch {
 
     /** @param discard whether the folder is removed too */
     static void undo(DataFolder folder, @Nullable ReplicatedFabric fabric, boolean discard) throws IOException {
-        if (fabric != null) {
-            fabric.close();
-        }
+        // An interrupt has ended the start, and must not end the wait for the log's threads too.
+        boolean interrupted = Thread.interrupted();
         try (folder) {
+            if (fabric != null) {
+                fabric.close();
+            }
             if (discard) {
                 folder.discard();
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
             }
         }
     }

@@ -325,14 +325,16 @@ class SlowClientsTest {
     void ofTooManyConnectionsOfOneMemberTheOldestGoes() throws Exception {
         try (LoneManager guarded = LoneManager.start(few(100, 100))) {
             SSLContext member = guarded.join("many").tls();
+            Client operator = guarded.operator();
             List<RawClient> all = new ArrayList<>();
             for (int i = 0; i <= OF_ONE_MEMBER; i++) {
                 all.add(RawClient.tls(guarded, member, "http/1.1"));
+                // In TLS 1.3 the client is done first, so the server might else finish two handshakes in another order.
+                await().atMost(PATIENCE).until(() -> newcomers(operator) == 0);
             }
 
             await().atMost(PATIENCE).until(() -> !all.get(0).isOpen(100));
             assertTrue(all.get(OF_ONE_MEMBER).isOpen(1));
-            assertEquals(0, newcomers(guarded.operator()));
             for (RawClient client : all) {
                 client.close();
             }
