@@ -58,6 +58,8 @@
     <module.name>io.wgfabric.unpublished</module.name>
     <!-- Only what is shipped as a program has an SBOM; the libraries have their POMs. -->
     <cyclonedx.skip>true</cyclonedx.skip>
+    <!-- -Djacoco.skip=false writes reports of coverage to target/site. -->
+    <jacoco.skip>true</jacoco.skip>
     <!-- Set by the coverage agent; empty where it does not run. -->
     <jacoco.argLine/>
 

@@ -31,7 +31,9 @@ FROM jdk AS manager-java
 COPY runtime unsign Healthy.java /build/
 COPY manager /opt/fabric
 COPY --from=classes /build/manager.list /build/classes.list
-RUN /build/runtime /opt/fabric && javac -d /opt/fabric/health /build/Healthy.java
+# The health check is among the libraries, so that it starts from their archive.
+RUN javac -d /build/health /build/Healthy.java && jar --create --file /opt/fabric/lib/health.jar -C /build/health . \
+  && /build/runtime /opt/fabric
 
 FROM jdk AS agent-java
 COPY runtime unsign /build/
@@ -55,7 +57,7 @@ ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node
 VOLUME /var/lib/fabric
 EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
-  CMD ["/opt/fabric/java/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx16m", "-cp", "/opt/fabric/health", "Healthy"]
+  CMD ["/opt/fabric/java/bin/java", "@/opt/fabric/java.options", "-Xmx16m", "Healthy"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]
 
 FROM scratch AS agent

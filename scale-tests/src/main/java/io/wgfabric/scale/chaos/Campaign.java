@@ -6,6 +6,7 @@ import io.wgfabric.manager.server.LogOpener;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Clocks;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Packages;
@@ -104,6 +105,11 @@ final class Campaign implements AutoCloseable {
         auditor.start();
         workload.start(hosts, clients);
         var unused = progress.scheduleWithFixedDelay(this::tell, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Lets the clients go on until this many of their operations have been acknowledged since the start. */
+    void awaitAcknowledged(long count) {
+        Await.until(count + " operations are acknowledged", () -> ledger.ok.sum() >= count);
     }
 
     private void tell() {

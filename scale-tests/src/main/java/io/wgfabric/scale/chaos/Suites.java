@@ -32,6 +32,15 @@ final class Suites {
      */
     private static final double NOTICEABLE_SECONDS = 4;
 
+    /** The acknowledged operations of a second on a quiet machine. On a busy one a run goes on until it has as many. */
+    private static final int LEAST_PER_SECOND = 43;
+
+    /** The seconds of a short run; a long one has far more operations in any case. */
+    private static final int SHORT_SECONDS = 40;
+
+    /** The seconds that the four faults of disks take on a quiet machine. */
+    private static final int DISKS_SECONDS = 56;
+
     private Suites() {}
 
     /** Does everything at random, for a time. */
@@ -45,6 +54,7 @@ final class Suites {
             campaign.outages.restart();
             nemesis.start(campaign.outages);
             Await.pass(length);
+            campaign.awaitAcknowledged(Math.min(length.toSeconds(), SHORT_SECONDS) * LEAST_PER_SECOND);
             nemesis.stop();
             campaign.conclude();
             campaign.figure("managers", managers);
@@ -73,7 +83,8 @@ final class Suites {
             campaign.start(managers, hosts, 2, () -> "round " + seconds.size() + " of " + rounds);
             for (int round = 1; round <= rounds; round++) {
                 long began = System.nanoTime();
-                Await.pass(Duration.ofMillis(200 + random.nextInt(900)));
+                campaign.awaitAcknowledged(campaign.ledger.ok.sum() + LEAST_PER_SECOND);
+                Await.pass(Duration.ofMillis(random.nextInt(300)));
                 hosts.forEach(host -> host.local().process().destroyForcibly());
                 hosts.forEach(FabricNode::kill);
                 hosts.forEach(FabricNode::resume);
@@ -111,6 +122,7 @@ final class Suites {
                 done.add(faults.full(leader));
                 done.add(faults.failing(leader));
             }
+            campaign.awaitAcknowledged((long) DISKS_SECONDS * LEAST_PER_SECOND);
             campaign.conclude();
             campaign.figure("faults", done);
             campaign.report();
@@ -138,6 +150,7 @@ final class Suites {
                 campaign.ledger.violation("this kernel closes no connections for ss -K: " + closed);
             }
             Await.pass(BLACKHOLE);
+            campaign.awaitAcknowledged(BLACKHOLE.toSeconds() * LEAST_PER_SECOND);
             judgeOutage(campaign, "could not be reached");
             campaign.cluster.links.heal(cuts);
             campaign.conclude();
