@@ -32,6 +32,19 @@
       <groupId>org.jgroups</groupId>
       <artifactId>jgroups-raft</artifactId>
     </dependency>
+    <!-- Nothing uses this, but the module descriptor of jgroups-raft requires it, and its POM does not bring it. -->
+    <dependency>
+      <groupId>io.mashona</groupId>
+      <artifactId>mashona-logwriting</artifactId>
+      <version>${mashona.version}</version>
+      <scope>runtime</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
