@@ -50,6 +50,7 @@ class EdgeBoxesCheck {
             shop.managers().forEach(FabricNode::kill);
             assertApart(acme, globex);
             tell("a restart of all", Times.of(() -> shop.restart(shop.managers())));
+            awaitAllHubs(acme);
             rotate(acme.get(1), acme.get(0), "after it");
             assertApart(globex, acme);
             assertEquals(BOXES, Shops.boxes(shop.manager(), "acme").size());
@@ -85,6 +86,16 @@ class EdgeBoxesCheck {
                 box -> Await.until(
                         box + " reaches its own",
                         () -> box.machine().unreachable(inside).isEmpty()));
+    }
+
+    /** The return of a hub that was left costs packets, which are not those of a rotation. */
+    private static void awaitAllHubs(List<FabricNode> boxes) {
+        String sessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
+        for (FabricNode box : boxes) {
+            Await.until(
+                    box + " has three hubs", () -> box.machine().sh(sessions).equals("3"));
+        }
+        assertReach(boxes);
     }
 
     private static void rotate(FabricNode box, FabricNode other, String when) {
