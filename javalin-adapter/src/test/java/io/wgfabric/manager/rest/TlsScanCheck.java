@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
  * Scans a manager's REST interface with {@code testssl.sh}. It needs Debian's package of that name and a minute or two,
  * so it runs with {@code -Poutside} alone; without the program it fails and says so.
  */
-@Timeout(1500)
+@Timeout(780)
 class TlsScanCheck {
     private static final Set<String> ABOVE_LOW = Set.of("MEDIUM", "HIGH", "CRITICAL", "WARN", "FATAL");
 
@@ -113,7 +113,7 @@ class TlsScanCheck {
         } catch (IOException e) {
             throw new AssertionError("this check needs 'testssl', of Debian's package testssl.sh", e);
         }
-        boolean ended = process.waitFor(480, TimeUnit.SECONDS);
+        boolean ended = process.waitFor(240, TimeUnit.SECONDS);
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
         assertTrue(ended, "testssl ends in time; see " + folder.resolve("out.txt"));

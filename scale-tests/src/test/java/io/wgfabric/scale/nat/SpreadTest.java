@@ -64,6 +64,7 @@ final class SpreadTest extends LabTest {
                 .sorted()
                 .toList();
         table.row(PEERS, rules, command, times.get(0), times.get(PEERS / 2), times.get(PEERS - 1));
+        assertAtMost(20, times.get(PEERS - 1));
     }
 
     private Instant awaitRules(FabricNode peer) {
