@@ -31,7 +31,7 @@ public final class ShopOnJdk {
     }
 
     public static void main(String[] arguments) throws IOException {
-        // Without this, the JDK's server holds each small answer back for some 40 ms.
+        // Without this, the JDK's server leaves Nagle's algorithm on, which delays small answers.
         System.setProperty("sun.net.httpserver.nodelay", "true");
         EmbeddedManager manager = BoxShop.startManager();
         Runtime.getRuntime().addShutdownHook(new Thread(manager::close));

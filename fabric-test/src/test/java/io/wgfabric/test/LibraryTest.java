@@ -195,6 +195,11 @@ class LibraryTest {
                 List.of(box),
                 fabric.fabric().view().nodes().stream().map(Node::id).toList());
         assertTrue(fabric.refusals().waiting() > 0);
+
+        Actor namesake = Actor.application(box.text());
+        assertThrows(
+                CompletionException.class,
+                () -> await(fabric.fabric().submit(namesake, fresh(), new Command.RemoveNode(box, "no"))));
     }
 
     /** Each signature is made or checked at a time, so the threads that ask the clock are those that do the work. */

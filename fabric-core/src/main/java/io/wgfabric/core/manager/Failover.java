@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which router carries a network, which gateway a device, and which hubs the spokes use. The leader decides for all, since WireGuard takes
- * an address from one peer only. Nothing moves back by itself: a move ends the connections that the router had
+ * an address from one peer only. No network moves back by itself: a move ends the connections that the router had
  * translated. One instance serves one moment.
  */
 public final class Failover {

@@ -249,8 +249,9 @@ public final class CommandRegistry {
     /** Returns what an application's rights are asked about a command; null if they are not asked. */
     public static Rights.@Nullable Attempt attempt(FabricView view, Actor actor, Command command) {
         Object subject = need(command).subject();
+        boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM
-                || (subject instanceof NodeId && subject.toString().equals(actor.id()))
+                || (byNode && subject.toString().equals(actor.id()))
                 || (command instanceof InternalCommand.JoinNode join && join.role() == Role.MGMT)) {
             return null;
         }

@@ -73,7 +73,10 @@ final class BlockingOutput implements Response.Output {
             }
             writing = true;
         }
+        // The timeout is set on a copy: a future that is over before its task begins skips that task, which closes the
+        // line.
         var unused = CompletableFuture.runAsync(() -> writeNow(bytes), WRITERS)
+                .copy()
                 .orTimeout(WRITE_SECONDS, TimeUnit.SECONDS)
                 .whenComplete((sent, failure) -> done.accept(failure));
     }

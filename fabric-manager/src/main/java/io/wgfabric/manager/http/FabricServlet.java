@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Serves a {@link Handler} in a container of Jakarta Servlet 5 or newer. Map it to {@code /v1/*} of the root context, with
+ * Serves a {@link Handler} in a Jakarta Servlet container; it is tested in Tomcat 11. Map it to {@code /v1/*} of the root context, with
  * asynchronous requests allowed. Thread-safe.
  */
 public final class FabricServlet extends HttpServlet {
