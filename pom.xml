@@ -6,7 +6,7 @@
 
   <groupId>io.wgfabric</groupId>
   <artifactId>wireguard-fabric</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
 
   <name>WireGuard Fabric</name>
@@ -84,9 +84,12 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <keycloak.version>26.7.3</keycloak.version>
     <mashona.version>1.1.0</mashona.version>
     <micrometer.version>1.17.2</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
+    <nimbus-jose.version>10.11.1</nimbus-jose.version>
+    <nimbus-oidc.version>11.39</nimbus-oidc.version>
     <nullaway.version>0.14.3</nullaway.version>
     <opentest4j.version>1.3.0</opentest4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -192,6 +195,16 @@
         <groupId>org.bitbucket.b_c</groupId>
         <artifactId>jose4j</artifactId>
         <version>${jose4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${nimbus-oidc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>
@@ -670,7 +683,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- mvn -Pdist -pl dist -am package -DskipTests: makes the archive and the Debian package in dist/target. -->
+    <!-- mvn -Pdist -pl dist -am package -Dmaven.test.skip: makes the archive and the Debian package in dist/target. -->
     <profile>
       <id>dist</id>
       <modules>
@@ -722,6 +735,12 @@
     </profile>
     <profile>
       <id>runbook</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>drills</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
       </properties>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.wgfabric</groupId>
     <artifactId>wireguard-fabric</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>dist</artifactId>
@@ -150,7 +150,7 @@
                 <data>
                   <src>${project.build.directory}/fabric-${project.version}.tar.gz</src>
                   <type>archive</type>
-                  <includes>fabric-${project.version}/fabric,fabric-${project.version}/lib/**,fabric-${project.version}/sbom.json</includes>
+                  <includes>fabric-${project.version}/fabric,fabric-${project.version}/start,fabric-${project.version}/lib/**,fabric-${project.version}/sbom.json</includes>
                   <mapper>
                     <type>perm</type>
                     <strip>1</strip>

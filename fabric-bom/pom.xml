@@ -6,7 +6,7 @@
   <!-- This has no parent, so that a project that imports it gets the versions below, and not those of the build. -->
   <groupId>io.wgfabric</groupId>
   <artifactId>fabric-bom</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
 
   <name>WireGuard Fabric BOM</name>

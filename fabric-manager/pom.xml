@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.wgfabric</groupId>
     <artifactId>wireguard-fabric</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>fabric-manager</artifactId>
@@ -25,6 +25,10 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-agent</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
     </dependency>
     <dependency>
       <groupId>io.nayuki</groupId>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.wgfabric</groupId>
     <artifactId>wireguard-fabric</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>scale-tests</artifactId>
@@ -19,7 +19,7 @@
     <scale.java>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
     <!-- Each suite wants the machine to itself. -->
     <fabric.test.forks>1</fabric.test.forks>
-    <scale.excludedGroups>agents | chaos | containers | dataplane | kernel | nat | runbook | scale | siege</scale.excludedGroups>
+    <scale.excludedGroups>agents | chaos | containers | dataplane | drills | kernel | nat | runbook | scale | siege</scale.excludedGroups>
   </properties>
 
   <dependencies>
@@ -140,6 +140,16 @@
       <id>runbook</id>
       <properties>
         <scale.groups>runbook</scale.groups>
+        <scale.excludedGroups/>
+        <maven.test.skip>false</maven.test.skip>
+      </properties>
+    </profile>
+    <!-- mvn -Pdrills -pl scale-tests -am verify: disks are lost as docs/DRILL.md has it, and the packages that
+         ".ci/packages repository" has made are upgraded under traffic -->
+    <profile>
+      <id>drills</id>
+      <properties>
+        <scale.groups>drills</scale.groups>
         <scale.excludedGroups/>
         <maven.test.skip>false</maven.test.skip>
       </properties>

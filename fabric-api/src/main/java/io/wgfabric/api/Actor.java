@@ -30,11 +30,19 @@ public record Actor(Kind kind, String id, String from) {
         /** Anybody who holds a join token. */
         TOKEN,
         /** An application that embeds the library. */
-        APPLICATION
+        APPLICATION,
+        /** A person who has signed in at the identity provider; the id is his access, a colon, and his name. */
+        PERSON
     }
 
     public static Actor system(String id) {
         return new Actor(Kind.SYSTEM, id, "");
+    }
+
+    /** Returns a person with the access that a manager has found for him; a long name is cut. */
+    public static Actor person(Operator.Access access, String name, String from) {
+        String id = access.text() + ":" + name;
+        return new Actor(Kind.PERSON, id.substring(0, Math.min(id.length(), MAX_LENGTH)), from);
     }
 
     public static Actor application(String id) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param policies the newest access policies, the one in force last; null, as first written, if there never was one
  * @param names null, as first written, for {@link Dns#FIRST}
  * @param gateways null while the cluster never had a gateway
+ * @param provider null while people cannot sign in by OpenID Connect
  */
 public record Cluster(
         ClusterId id,
@@ -29,11 +30,12 @@ public record Cluster(
         @Nullable PresharedKeys preshared,
         @Nullable List<PolicyVersion> policies,
         @Nullable Dns names,
-        @Nullable Gateways gateways) {
+        @Nullable Gateways gateways,
+        @Nullable IdentityProvider provider) {
 
     /** Creates a cluster whose administrators have said nothing of the mesh. */
     public Cluster(ClusterId id, long epoch, int level, List<Prefix> pools, Bytes caCertificate, Instant created) {
-        this(id, epoch, level, pools, caCertificate, created, null, null, null, null, null);
+        this(id, epoch, level, pools, caCertificate, created, null, null, null, null, null, null);
     }
 
     public MeshPolicy meshPolicy() {
@@ -42,7 +44,18 @@ public record Cluster(
 
     public Cluster withMesh(MeshPolicy policy) {
         return new Cluster(
-                id, epoch, level, pools, caCertificate, created, policy, preshared, policies, names, gateways);
+                id,
+                epoch,
+                level,
+                pools,
+                caCertificate,
+                created,
+                policy,
+                preshared,
+                policies,
+                names,
+                gateways,
+                provider);
     }
 
     public PresharedKeys presharedKeys() {
@@ -50,7 +63,8 @@ public record Cluster(
     }
 
     public Cluster withPresharedKeys(PresharedKeys keys) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, keys, policies, names, gateways);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, mesh, keys, policies, names, gateways, provider);
     }
 
     /** Returns the access policy in force; nothing while every node reaches every other. */
@@ -67,7 +81,8 @@ public record Cluster(
     }
 
     public Cluster withPolicies(List<PolicyVersion> versions) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, versions, names, gateways);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, versions, names, gateways, provider);
     }
 
     public Dns dns() {
@@ -75,34 +90,75 @@ public record Cluster(
     }
 
     public Cluster withDns(Dns dns) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns, gateways);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns, gateways, provider);
     }
 
     public Cluster withGateways(Gateways shared) {
-        return new Cluster(id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, shared);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, shared, provider);
+    }
+
+    public Cluster withProvider(@Nullable IdentityProvider other) {
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, other);
     }
 
     public Cluster withCreated(Instant time) {
-        return new Cluster(id, epoch, level, pools, caCertificate, time, mesh, preshared, policies, names, gateways);
+        return new Cluster(
+                id, epoch, level, pools, caCertificate, time, mesh, preshared, policies, names, gateways, provider);
     }
 
     public Cluster withLevel(int newLevel) {
         return new Cluster(
-                id, epoch, newLevel, pools, caCertificate, created, mesh, preshared, policies, names, gateways);
+                id,
+                epoch,
+                newLevel,
+                pools,
+                caCertificate,
+                created,
+                mesh,
+                preshared,
+                policies,
+                names,
+                gateways,
+                provider);
     }
 
     public Cluster withPools(List<Prefix> newPools) {
         return new Cluster(
-                id, epoch, level, newPools, caCertificate, created, mesh, preshared, policies, names, gateways);
+                id,
+                epoch,
+                level,
+                newPools,
+                caCertificate,
+                created,
+                mesh,
+                preshared,
+                policies,
+                names,
+                gateways,
+                provider);
     }
 
     public Cluster withCaCertificate(Bytes newCertificate) {
         return new Cluster(
-                id, epoch, level, pools, newCertificate, created, mesh, preshared, policies, names, gateways);
+                id, epoch, level, pools, newCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
     public Cluster withEpoch(long newEpoch) {
         return new Cluster(
-                id, newEpoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways);
+                id,
+                newEpoch,
+                level,
+                pools,
+                caCertificate,
+                created,
+                mesh,
+                preshared,
+                policies,
+                names,
+                gateways,
+                provider);
     }
 }

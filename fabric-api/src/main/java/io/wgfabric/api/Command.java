@@ -236,6 +236,9 @@ public sealed interface Command {
         }
     }
 
+    /** @param provider the one at which people sign in from now on; null for none, which ends their sessions */
+    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
+
     /** The fabric makes commands of this kind for itself and its nodes. Applications neither make nor implement them. */
     non-sealed interface Internal extends Command {}
 }

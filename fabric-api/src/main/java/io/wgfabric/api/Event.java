@@ -52,6 +52,8 @@ public sealed interface Event {
 
     record DnsChanged(Dns dns) implements Event {}
 
+    record IdentityProviderSet() implements Event {}
+
     /** Pre-shared keys were switched on or off, or were so already. */
     record PresharedKeysSet(PresharedKeys keys) implements Event {}
 

@@ -11,13 +11,17 @@ public enum Role {
     /** A node without an agent, such as a phone or a router, which reaches the others through a gateway. */
     DEVICE;
 
+    /** Reads a role as {@link #text} writes it, or as people say it: {@code manager} is {@link #MGMT}. */
     public static Role parse(String text) {
+        if (text.equals("manager")) {
+            return MGMT;
+        }
         for (Role role : values()) {
             if (role.text().equals(text)) {
                 return role;
             }
         }
-        throw new IllegalArgumentException("a role is 'peer', 'device' or 'mgmt'");
+        throw new IllegalArgumentException("a role is 'peer', 'device' or 'manager'");
     }
 
     public String text() {

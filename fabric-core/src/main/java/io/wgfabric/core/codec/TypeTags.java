@@ -71,6 +71,7 @@ final class TypeTags {
         @JsonSubTypes.Type(name = "time-set", value = Event.TimeSet.class),
         @JsonSubTypes.Type(name = "policy-set", value = Event.PolicySet.class),
         @JsonSubTypes.Type(name = "dns-changed", value = Event.DnsChanged.class),
+        @JsonSubTypes.Type(name = "identity-provider-set", value = Event.IdentityProviderSet.class),
     })
     interface Events {}
 

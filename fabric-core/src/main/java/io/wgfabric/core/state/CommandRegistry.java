@@ -184,7 +184,13 @@ public final class CommandRegistry {
                     DeviceRules::add),
             kind("move-devices/1", 7, InternalCommand.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move),
             kind("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantRules::add),
-            kind("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), MeshRules::bypass));
+            kind("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), MeshRules::bypass),
+            kind(
+                    "set-identity-provider/1",
+                    9,
+                    Command.SetIdentityProvider.class,
+                    c -> admins("sign-in"),
+                    OperatorRules::setProvider));
 
     private static final Map<Class<?>, Kind<?>> BY_TYPE =
             KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));

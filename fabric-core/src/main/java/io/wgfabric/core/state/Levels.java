@@ -15,6 +15,7 @@ package io.wgfabric.core.state;
  *   <li>6: private domains have name servers of their own.
  *   <li>7: devices and their gateways; several routers for one network.
  *   <li>8: tenants; a hub whose agent is dead is bypassed.
+ *   <li>9: people sign in at an identity provider.
  * </ul>
  */
 public final class Levels {
@@ -22,7 +23,7 @@ public final class Levels {
     public static final int FIRST = 1;
 
     /** The highest level that this software knows. */
-    public static final int NEWEST = 8;
+    public static final int NEWEST = 9;
 
     /**
      * The level from which on the state's time follows the clocks of a majority, and answers age by the running time.

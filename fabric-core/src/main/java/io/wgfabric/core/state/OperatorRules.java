@@ -1,12 +1,15 @@
 package io.wgfabric.core.state;
 
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Operator.Access;
 import io.wgfabric.api.Rejection.Reason;
+import java.util.Objects;
 
 /** The rules for operators. There is an admin at all times, or nobody could ever make another one. */
 final class OperatorRules {
@@ -41,6 +44,14 @@ final class OperatorRules {
         return Verdict.accepted(
                 operator.id(),
                 "name " + operator.name() + ", access " + operator.access().text());
+    }
+
+    static Verdict setProvider(Draft draft, Command.SetIdentityProvider command) {
+        IdentityProvider provider = command.provider();
+        draft.cluster = Objects.requireNonNull(draft.cluster).withProvider(provider);
+        draft.events.add(new Event.IdentityProviderSet());
+        return Verdict.accepted(
+                "sign-in", provider == null ? "no provider" : provider.issuer() + ", roles " + provider.roles());
     }
 
     static Verdict revoke(Draft draft, RevokeOperator command) {

@@ -10,6 +10,7 @@ import io.wgfabric.api.Operator.Access;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +120,7 @@ final class Permissions {
             case SYSTEM -> true;
             case APPLICATION -> !need.systemAlone();
             case OPERATOR -> need.operators() && isOperator(draft, actor.id(), need.access());
+            case PERSON -> need.operators() && isPerson(draft, actor.id(), need.access());
             case MANAGER -> isSelf(actor, need) || (need.managers() && isActiveManager(draft, actor.id()));
             case PEER -> isSelf(actor, need);
             case TOKEN -> need.tokens();
@@ -132,6 +134,14 @@ final class Permissions {
     private static boolean isOperator(Draft draft, String id, Access least) {
         Operator operator = OperatorId.isValid(id) ? draft.operators.get(new OperatorId(id)) : null;
         return operator != null && operator.access().compareTo(least) >= 0;
+    }
+
+    /** The state knows no persons, so it believes the manager that has checked the provider's token. */
+    private static boolean isPerson(Draft draft, String id, Access least) {
+        return draft.cluster != null
+                && draft.cluster.provider() != null
+                && Stream.of(Access.values())
+                        .anyMatch(access -> access.compareTo(least) >= 0 && id.startsWith(access.text() + ":"));
     }
 
     private static boolean isActiveManager(Draft draft, String id) {

@@ -2,6 +2,7 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
+import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeName;
@@ -10,10 +11,13 @@ import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -119,6 +123,67 @@ public final class Bodies {
                 throw new IllegalArgumentException("a new operator needs id, name, access and secretHash");
             }
             return new Operator(id, name, Operator.Access.parse(access), secretHash);
+        }
+    }
+
+    /**
+     * The body of {@code PUT /v1/identity-provider}; {@link IdentityProvider} says what each value means.
+     *
+     * @param roles {@code viewer}, {@code operator} or {@code admin} for each group
+     * @param scopes {@code openid} and {@code profile} if left out
+     * @param groupsClaim {@code groups} if left out
+     * @param recheckSeconds 300 if left out
+     */
+    public record ProviderSettings(
+            String issuer,
+            String client,
+            Map<String, String> roles,
+            @Nullable List<String> scopes,
+            @Nullable String groupsClaim,
+            @Nullable Integer recheckSeconds) {
+        public static ProviderSettings of(IdentityProvider provider) {
+            Map<String, String> roles = new TreeMap<>();
+            provider.roles().forEach((group, access) -> roles.put(group, access.text()));
+            return new ProviderSettings(
+                    provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), (int)
+                            provider.recheck().toSeconds());
+        }
+
+        /** @throws IllegalArgumentException if a field is missing, or has no such value */
+        public IdentityProvider provider() {
+            if (issuer == null
+                    || client == null
+                    || roles == null
+                    || (scopes != null && scopes.stream().anyMatch(Objects::isNull))) {
+                throw new IllegalArgumentException(
+                        "an identity provider needs issuer, client and roles, and its scopes are texts");
+            }
+            Map<String, Operator.Access> parsed = new TreeMap<>();
+            roles.forEach((group, access) -> parsed.put(group, Operator.Access.parse(access)));
+            return new IdentityProvider(
+                    issuer,
+                    client,
+                    Objects.requireNonNullElse(scopes, List.of("openid", "profile")),
+                    Objects.requireNonNullElse(groupsClaim, "groups"),
+                    parsed,
+                    Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)));
+        }
+    }
+
+    /**
+     * The body of {@code POST /v1/sign-in}.
+     *
+     * @param code that of a link, or that with which the identity provider has sent the browser back
+     * @param state the provider's {@code state}; left out for a link
+     */
+    public record SignInCode(String code, @Nullable String state) {
+        public SignInCode {
+            Objects.requireNonNull(code);
+        }
+
+        @Override
+        public String toString() {
+            return "SignInCode";
         }
     }
 

@@ -17,6 +17,8 @@ public enum ProblemType {
     UNAUTHENTICATED,
     /** A browser's session was used by a page of somebody else. */
     CROSS_SITE,
+    /** The identity provider gave no answer that can be used. */
+    PROVIDER_FAILED,
     RATE_LIMITED,
     OVERLOADED,
     UNAVAILABLE,

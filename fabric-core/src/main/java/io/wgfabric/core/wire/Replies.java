@@ -122,13 +122,45 @@ public final class Replies {
     /**
      * The operator who asks, and his session.
      *
+     * @param operator absent for a person of the identity provider
      * @param ends when the session ends if it is not used again; absent if he shows a credential
      */
     public record Session(
-            OperatorId operator,
+            @Nullable OperatorId operator,
             String name,
             String access,
             @Nullable Instant ends) {}
+
+    /**
+     * The answer to {@code GET /v1/sign-in}.
+     *
+     * @param session absent if the caller is not signed in
+     * @param provider absent if the cluster has no identity provider
+     * @param authorization the provider's page, to which a browser goes next; absent unless it was asked for
+     */
+    public record SignInOffer(
+            @Nullable Session session,
+            @Nullable ProviderOffer provider,
+            @Nullable String authorization) {}
+
+    /**
+     * The part of an identity provider's settings that anybody may know.
+     *
+     * @param loginCommand the command with which a person signs in at a terminal
+     */
+    public record ProviderOffer(
+            String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
+
+    /** @param provider absent if the cluster has none */
+    public record ProviderAnswer(Bodies.@Nullable ProviderSettings provider) {}
+
+    /** A link that signs its first user in at the web page of one manager. */
+    public record SignInLink(String link, Instant expires) {
+        @Override
+        public String toString() {
+            return "SignInLink";
+        }
+    }
 
     /**
      * @param next the value of {@code ?after=} that gets what follows

@@ -13,6 +13,7 @@ import io.wgfabric.api.DnsRecord;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Gateways;
+import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.MeshPolicy;
 import io.wgfabric.api.NodeEndpoints;
@@ -67,6 +68,14 @@ public final class GoldenValues {
     public static final Instant LATER = Instant.parse("2026-01-02T04:04:05Z");
     public static final NodeId NODE = NodeId.of(0x0123_4567_89ab_cdefL);
     public static final TokenId TOKEN = TokenId.of(0x1122_3344_5566_7788L);
+    public static final IdentityProvider PROVIDER = new IdentityProvider(
+            "https://id.example.net/realms/staff",
+            "fabric",
+            List.of("openid", "profile"),
+            "groups",
+            new TreeMap<>(Map.of("network", Operator.Access.ADMIN)),
+            Duration.ofMinutes(5));
+
     public static final Operator OPERATOR =
             new Operator(OperatorId.of(7), "admin", Operator.Access.ADMIN, bytes(32, 0x51));
     public static final NodeKeys KEYS = new NodeKeys(key(1), key(2));
@@ -288,6 +297,8 @@ public final class GoldenValues {
                                 null,
                                 null),
                         1));
+        commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
+        commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
         commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
         commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
         commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
@@ -334,6 +345,7 @@ public final class GoldenValues {
                 new Event.PresharedKeysSet(new PresharedKeys(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
+                new Event.IdentityProviderSet(),
                 new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(

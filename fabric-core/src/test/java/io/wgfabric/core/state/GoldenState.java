@@ -71,6 +71,12 @@ public final class GoldenState {
         all.put("state-1-running", States.with(state(), requests().at(LATER)));
         all.put("state-1-devices", withDevice());
         all.put("state-1-bypassed", withBypassedHub());
+        all.put(
+                "state-1-provider",
+                States.changed(
+                        state(),
+                        draft -> draft.cluster =
+                                Objects.requireNonNull(draft.cluster).withProvider(GoldenValues.PROVIDER)));
         return all;
     }
 

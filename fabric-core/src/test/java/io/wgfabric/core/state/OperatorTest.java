@@ -17,6 +17,7 @@ import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.GoldenValues;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,25 @@ class OperatorTest {
 
     private static Command.RevokeOperator revoke(long id) {
         return new Command.RevokeOperator(OperatorId.of(id));
+    }
+
+    @Test
+    void personMayDoWhatHisAccessSays_whileThereIsAProvider() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
+        Actor admin = Actor.person(Access.ADMIN, "alice", "");
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(admin, machine.createToken(7, Role.PEER, 1))));
+
+        machine.apply(operator(1), new Command.SetIdentityProvider(GoldenValues.PROVIDER))
+                .orThrow();
+
+        machine.apply(admin, create(2, "second", Access.VIEWER)).orThrow();
+        Actor operator = Actor.person(Access.OPERATOR, "admin:bob", "");
+        machine.apply(operator, machine.createToken(7, Role.PEER, 1)).orThrow();
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator, new Command.SetIdentityProvider(null))));
+        assertEquals(
+                Reason.NOT_ALLOWED,
+                reasonOf(
+                        machine.apply(Actor.person(Access.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1))));
     }
 
     @Test

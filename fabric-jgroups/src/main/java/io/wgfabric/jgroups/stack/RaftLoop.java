@@ -200,7 +200,9 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         }
         if (now.differsForListeners(before)) {
             LOG.log(
-                    System.Logger.Level.INFO,
+                    Objects.equals(now.leader(), before.leader())
+                            ? System.Logger.Level.DEBUG
+                            : System.Logger.Level.INFO,
                     "{0} is {1} in term {2}; leader {3}, voters {4}",
                     self,
                     now.role(),

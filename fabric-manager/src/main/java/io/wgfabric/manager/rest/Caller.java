@@ -80,8 +80,45 @@ sealed interface Caller {
         }
     }
 
+    /** A caller who has the access of a viewer, an operator or an admin. */
+    sealed interface Staff extends Caller {
+        @Override
+        String id();
+
+        String name();
+
+        Operator.Access access();
+    }
+
+    /**
+     * A person for whom the identity provider vouches.
+     *
+     * @param subject the provider's lasting id of him
+     */
+    record Person(String subject, String name, Operator.Access access, String from) implements Staff {
+        @Override
+        public String id() {
+            return "person:" + subject;
+        }
+
+        @Override
+        public Actor actor() {
+            return Actor.person(access, name, from);
+        }
+    }
+
     /** A caller with an operator's credential. */
-    record Credentialed(Operator operator, String from) implements Caller {
+    record Credentialed(Operator operator, String from) implements Staff {
+        @Override
+        public String name() {
+            return operator.name();
+        }
+
+        @Override
+        public Operator.Access access() {
+            return operator.access();
+        }
+
         @Override
         public String id() {
             return operator.id().text();

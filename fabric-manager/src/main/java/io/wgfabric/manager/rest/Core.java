@@ -2,6 +2,7 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.Admission;
 import io.wgfabric.core.DeviceAdmission;
@@ -40,6 +41,11 @@ public record Core(
         Drift drift,
         NodeId self,
         InstantSource clock) {
+
+    /** Returns {@code HOST:PORT} at which others reach this manager's REST interface. */
+    String api() {
+        return fabric.view().node(self).map(Node::services).orElseThrow().api();
+    }
 
     /** Compares what a node says that it has with what this manager would give it. */
     public void compare(NodeId node, Heartbeat heartbeat, boolean direct) {

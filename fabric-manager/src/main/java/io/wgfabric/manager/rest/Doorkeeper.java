@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,9 @@ final class Doorkeeper {
 
     private static final String BEARER = "Bearer ";
 
+    /** An ID token begins with a JSON object in Base64 (RFC 7515 section 7.1), and no operator's credential does. */
+    private static final String ID_TOKEN = BEARER + "ey";
+
     /** The most verified certificates that are remembered; to verify one again costs a signature check. */
     private static final int MAX_REMEMBERED = 10_000;
 
@@ -70,6 +74,7 @@ final class Doorkeeper {
     private final SourceLimit nodes = new SourceLimit(System::nanoTime, BURST_OF_NODE, PER_SECOND_OF_NODE);
     private final SourceLimit operators = new SourceLimit(System::nanoTime, CHANGES_OF_OPERATOR, CHANGES_PER_SECOND);
     private final Sessions sessions;
+    private final People people;
     private final Map<X509Certificate, NodeIdentity> verified;
 
     /** The authorities under which they were verified; guarded by {@link #verified}. */
@@ -81,12 +86,14 @@ final class Doorkeeper {
             RefusalLedger refusals,
             SourceLimit limit,
             Sessions sessions,
+            People people,
             InstantSource clock) {
         this.fabric = fabric;
         this.trust = trust;
         this.refusals = refusals;
         this.limit = limit;
         this.sessions = sessions;
+        this.people = people;
         this.clock = clock;
         verified = new LinkedHashMap<>(64, 0.75f, true) {
             private static final long serialVersionUID = 1L;
@@ -123,6 +130,29 @@ final class Doorkeeper {
         return caller;
     }
 
+    /**
+     * Returns the executor on which a request with these headers is identified: one that may wait for the identity
+     * provider has threads of its own.
+     *
+     * @throws ProblemException if the source asks too often; an ID token counts before it is checked
+     */
+    Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
+        if (authorization != null && authorization.startsWith(ID_TOKEN)) {
+            limit(new Caller.Nobody(shortened(remote), null));
+            return people.threads();
+        }
+        return session != null
+                        && sessions.find(session)
+                                .filter(Sessions.Holder::mayWait)
+                                .isPresent()
+                ? people.threads()
+                : Runnable::run;
+    }
+
+    private static String shortened(String remote) {
+        return remote.length() <= Actor.MAX_LENGTH ? remote : remote.substring(0, Actor.MAX_LENGTH);
+    }
+
     /** @throws ProblemException if too many requests without a credential come from the caller's source */
     void limit(Caller caller) {
         if (!isKnown(caller) && !limit.take(caller.from())) {
@@ -151,8 +181,11 @@ final class Doorkeeper {
             @Nullable String authorization,
             @Nullable String session,
             String remote) {
-        String from = remote.length() <= Actor.MAX_LENGTH ? remote : remote.substring(0, Actor.MAX_LENGTH);
+        String from = shortened(remote);
         FabricView view = fabric.view();
+        if (authorization != null && authorization.startsWith(ID_TOKEN)) {
+            return people.identify(authorization.substring(BEARER.length()), from);
+        }
         if (authorization != null && authorization.startsWith(BEARER)) {
             return OperatorCredential.parse(authorization.substring(BEARER.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::proves))
@@ -160,9 +193,13 @@ final class Doorkeeper {
                     .orElse(new Caller.Nobody(from, "no operator has this credential, or it was revoked"));
         }
         if (session != null) {
-            return sessions.find(session, view)
-                    .<Caller>map(operator -> new Caller.Credentialed(operator, from))
+            Caller caller = sessions.find(session)
+                    .map(holder -> holder.caller(from))
                     .orElse(new Caller.Nobody(from, "this session is over; sign in again"));
+            if (caller instanceof Caller.Nobody) {
+                sessions.close(session);
+            }
+            return caller;
         }
         if (chain == null || chain.length == 0) {
             return new Caller.Nobody(from, null);
@@ -217,16 +254,21 @@ final class Doorkeeper {
         try {
             Who.check(admitted, caller, named);
         } catch (ProblemException e) {
-            refusals.record(route, Reason.NOT_ALLOWED, caller.from());
+            refused(caller, route);
             throw e;
         }
     }
 
+    /** Counts a refusal for the audit chain. */
+    void refused(Caller caller, String route) {
+        refusals.record(route, Reason.NOT_ALLOWED, caller.from());
+    }
+
     /** @throws ProblemException if this operator has changed too much recently */
     void spendChange(Caller caller) {
-        if (caller instanceof Caller.Credentialed credentialed
-                && credentialed.operator().access() != Operator.Access.ADMIN
-                && !operators.take(credentialed.operator().id().text())) {
+        if (caller instanceof Caller.Staff staff
+                && staff.access() != Operator.Access.ADMIN
+                && !operators.take(staff.id())) {
             throw new ProblemException(
                     429,
                     ProblemType.RATE_LIMITED,
@@ -239,7 +281,7 @@ final class Doorkeeper {
         try {
             SameOrigin.require(exchange);
         } catch (ProblemException e) {
-            refusals.record(route, Reason.NOT_ALLOWED, caller.from());
+            refused(caller, route);
             throw e;
         }
     }

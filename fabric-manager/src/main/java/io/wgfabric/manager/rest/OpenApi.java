@@ -71,7 +71,7 @@ final class OpenApi {
         schemes.putObject(OPERATOR_SCHEME)
                 .put("type", "http")
                 .put("scheme", "bearer")
-                .put("description", "An operator's credential; its access decides further.");
+                .put("description", "An operator's credential, or a person's ID token; the access decides further.");
         return document;
     }
 
@@ -224,6 +224,7 @@ final class OpenApi {
             case 404 -> "There is no such thing.";
             case 409 -> "It clashes with what is there: look, then decide.";
             case 413 -> "The body is too large.";
+            case 424 -> "The identity provider gave no answer that can be used.";
             case 429 -> "Too many requests from this address: ask again after Retry-After.";
             case 503 -> "Not now: ask again after Retry-After, or ask another manager.";
             default -> "Refused.";

@@ -1,8 +1,11 @@
 package io.wgfabric.manager.rest;
 
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Operator;
@@ -14,13 +17,16 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.wire.Bodies.NewOperator;
+import io.wgfabric.core.wire.Bodies.ProviderSettings;
 import io.wgfabric.core.wire.OperatorCreated;
 import io.wgfabric.core.wire.OperatorRow;
+import io.wgfabric.core.wire.Replies.ProviderAnswer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
-/** The routes for operators. */
+/** The routes for operators, and for the identity provider of people. */
 final class OperatorRoutes {
 
     private final Core core;
@@ -65,6 +71,43 @@ final class OperatorRoutes {
                         .thenCompose(
                                 operator -> core.fabric().submit(caller.actor(), request, new RevokeOperator(operator)))
                         .thenApply(outcome -> outcome.orThrow()));
+    }
+
+    void showProvider(Exchange exchange) {
+        answers.laterRead(
+                exchange,
+                answers.newest(),
+                read -> answer(read.view().cluster().map(Cluster::provider).orElse(null)));
+    }
+
+    void setProvider(Exchange exchange) {
+        IdentityProvider provider;
+        try {
+            provider = Answers.body(exchange, ProviderSettings.class).provider();
+        } catch (IllegalArgumentException e) {
+            throw Answers.invalid(String.valueOf(e.getMessage()));
+        }
+        submit(exchange, provider);
+    }
+
+    void removeProvider(Exchange exchange) {
+        submit(exchange, null);
+    }
+
+    private void submit(Exchange exchange, @Nullable IdentityProvider provider) {
+        Command command = new Command.SetIdentityProvider(provider);
+        answers.later(
+                exchange,
+                core.fabric().submit(exchange.caller().actor(), Answers.requestId(exchange), command),
+                200,
+                outcome -> {
+                    outcome.orThrow();
+                    return answer(provider);
+                });
+    }
+
+    private static ProviderAnswer answer(@Nullable IdentityProvider provider) {
+        return new ProviderAnswer(provider == null ? null : ProviderSettings.of(provider));
     }
 
     /**

@@ -12,6 +12,8 @@ import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
 import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
 
 import io.wgfabric.api.Edition;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
@@ -165,6 +167,17 @@ public record Problem(
             case CONFLICT, EXHAUSTED -> 409;
             case UNAVAILABLE -> 503;
         };
+    }
+
+    /** Returns this problem with names for the managers that do not answer; the log knows their ids alone. */
+    Problem withNames(FabricView view) {
+        String named = detail;
+        if (status == 503) {
+            for (Node manager : view.managers()) {
+                named = named.replace(manager.id().text(), manager.name().text());
+            }
+        }
+        return new Problem(type, title, status, named, epoch, revision);
     }
 
     String slug() {

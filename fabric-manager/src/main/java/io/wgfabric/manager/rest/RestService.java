@@ -22,6 +22,7 @@ import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The REST interface of a manager, without a server: it finds the route of a request, admits its caller, and answers. Thread-safe. */
 public final class RestService implements Handler, AutoCloseable {
@@ -51,6 +52,7 @@ public final class RestService implements Handler, AutoCloseable {
 
     private final Core core;
     private final Doorkeeper door;
+    private final People people;
     private final WatchHub hub;
     private final FabricMetrics metrics;
     private final Routes routes;
@@ -70,10 +72,11 @@ public final class RestService implements Handler, AutoCloseable {
         FabricTrust trust =
                 new FabricTrust(core.keyring()::authorities, core.keyring().cluster(), identity -> true, core.clock());
         Sessions sessions = new Sessions(core.clock());
-        door = new Doorkeeper(core.fabric(), trust, core.refusals(), limit, sessions, core.clock());
+        people = new People(core.fabric(), core.clock());
+        door = new Doorkeeper(core.fabric(), trust, core.refusals(), limit, sessions, people, core.clock());
         hub = new WatchHub(core, stall, streams);
         metrics = new FabricMetrics(core, hub::size);
-        routes = new Routes(core, door, sessions, metrics, hub);
+        routes = new Routes(core, door, sessions, people, metrics, hub);
         router = new Router(routes.all());
     }
 
@@ -111,8 +114,12 @@ public final class RestService implements Handler, AutoCloseable {
             throw new ProblemException(Problem.ofHttp(allowed.isEmpty() ? 404 : 405));
         }
         long began = System.nanoTime();
+        String authorization = request.headers().apply("Authorization");
+        String session = authorization == null ? Exchange.cookie(request, Sessions.COOKIE) : null;
         return CompletableFuture.completedFuture(match)
-                .thenCompose(found -> enter(request, found, headers))
+                .thenComposeAsync(
+                        found -> enter(request, found, authorization, session, headers),
+                        door.executorFor(authorization, session, request.from()))
                 .exceptionally(failure -> refuse(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null) {
@@ -123,21 +130,24 @@ public final class RestService implements Handler, AutoCloseable {
                 });
     }
 
-    private CompletionStage<Response> enter(Request request, Router.Match match, Map<String, String> headers) {
+    private CompletionStage<Response> enter(
+            Request request,
+            Router.Match match,
+            @Nullable String authorization,
+            @Nullable String session,
+            Map<String, String> headers) {
         Route route = match.route();
-        String authorization = request.headers().apply("Authorization");
-        String session = authorization == null ? Exchange.cookie(request, Sessions.COOKIE) : null;
         Caller caller = door.identify(
                 request.certificates(), authorization, session, request.from(), UNLIMITED.contains(route.path()));
         Exchange exchange = new Exchange(request, match.parameters(), caller, headers);
-        if (session != null && caller instanceof Caller.Credentialed) {
+        if (session != null && caller instanceof Caller.Staff) {
             door.requireOwnPage(exchange, caller, route.name());
         }
         door.check(route.admitted(), caller, match.parameters().get("id"), route.name());
         if (!route.method().equals(Route.GET)) {
             door.spendChange(caller);
         }
-        if (caller instanceof Caller.Credentialed) {
+        if (caller instanceof Caller.Staff) {
             exchange.header(ControlClient.MANAGERS_HEADER, routes.managerApis());
         }
         String whose = caller.id();
@@ -153,7 +163,7 @@ public final class RestService implements Handler, AutoCloseable {
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, request + " failed", Problem.unwrap(failure));
         }
-        return refuse(problem);
+        return refuse(problem.withNames(core.fabric().view()));
     }
 
     /** Counts a refusal, also one that the server makes by itself, and returns its response. */
@@ -181,6 +191,7 @@ public final class RestService implements Handler, AutoCloseable {
     @Override
     public void close() {
         hub.close();
+        people.close();
         metrics.close();
     }
 }

@@ -69,7 +69,7 @@ final class Routes {
     private final List<Route> table;
     private final byte[] document;
 
-    Routes(Core core, Doorkeeper door, Sessions open, FabricMetrics metrics, WatchHub hub) {
+    Routes(Core core, Doorkeeper door, Sessions open, People people, FabricMetrics metrics, WatchHub hub) {
         Answers answers = new Answers(core.fabric());
         watches = new WatchRoute(hub, metrics);
         this.metrics = metrics;
@@ -87,7 +87,7 @@ final class Routes {
         dns = new DnsRoutes(core, answers);
         devices = new DeviceRoutes(core, answers);
         certificates = new CertificateRoute(core);
-        sessions = new SessionRoutes(core, open);
+        sessions = new SessionRoutes(core, answers, door, open, people);
         table = Stream.concat(table().stream(), UiFiles.routes().stream()).toList();
         document = Json.mapper().writeValueAsBytes(OpenApi.document(table, Version.text()));
     }
@@ -301,6 +301,16 @@ final class Routes {
                         .lists(OperatorRow.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
                         .does("Revokes an operator, by id or name."),
+                route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
+                        .does("The identity provider at which people sign in, and the roles of its groups.")
+                        .gives(Replies.ProviderAnswer.class),
+                route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
+                        .does("Sets the identity provider; roles change at once, also in open sessions.")
+                        .takes(Bodies.ProviderSettings.class)
+                        .gives(Replies.ProviderAnswer.class),
+                route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
+                        .does("Ends the access of all people of the identity provider.")
+                        .gives(Replies.ProviderAnswer.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
                         .does("The keys that sign tokens and configurations, and the authority's.")
                         .lists(SigningKeyRow.class),
@@ -328,6 +338,21 @@ final class Routes {
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
                         .does("Drops an address's reservation; if it has none, ends its rest.")
                         .gives(AddressRow.class),
+                route(GET, "/v1/sign-in", sessions::offer, ANYONE)
+                        .does("Whether the caller is signed in, and at which identity provider he could.")
+                        .query("begin", String.class, "'browser' begins a sign-in there, and sets its cookie.")
+                        .gives(Replies.SignInOffer.class)
+                        .refuses(424),
+                route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
+                        .does("Signs in at the web page with the code of a link, or of the identity provider.")
+                        .takes(Bodies.SignInCode.class)
+                        .gives(201, Replies.Session.class)
+                        .unkeyed()
+                        .refuses(401, 424),
+                route(POST, "/v1/sign-in/links", sessions::link, VIEWER)
+                        .does("Makes a link that signs its first user in as this operator, at this manager.")
+                        .gives(201, Replies.SignInLink.class)
+                        .unkeyed(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
                         .does("Signs in at the web page: a cookie of this manager's takes the credential's place.")
                         .gives(201, Replies.Session.class)

@@ -24,7 +24,7 @@ final class SameOrigin {
                 exchange.header(HEADER),
                 exchange.header("Sec-Fetch-Site"),
                 exchange.header("Origin"),
-                origin(String.valueOf(exchange.header("Host"))))) {
+                origin(exchange))) {
             throw new ProblemException(
                     403,
                     ProblemType.CROSS_SITE,
@@ -35,8 +35,8 @@ final class SameOrigin {
     /**
      * Returns the origin of this manager as the client calls it (RFC 6454 section 6.2); the port of https is left out.
      */
-    private static String origin(String host) {
-        return "https://" + host.replaceFirst(":443$", "");
+    static String origin(Exchange exchange) {
+        return "https://" + String.valueOf(exchange.header("Host")).replaceFirst(":443$", "");
     }
 
     /**

@@ -1,41 +1,103 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Operator;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.IdentityProvider;
+import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.wire.Bodies.SignInCode;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.Replies.ProviderOffer;
 import io.wgfabric.core.wire.Replies.Session;
+import io.wgfabric.core.wire.Replies.SignInLink;
+import io.wgfabric.core.wire.Replies.SignInOffer;
+import io.wgfabric.manager.oidc.OpenIdClient.Attempt;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The routes to sign in at the web page, and out of it. */
+/** The routes to sign in at the web page, by a credential, a link or the identity provider, and to sign out. */
 final class SessionRoutes {
     private static final String ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
 
-    private final Core core;
-    private final Sessions sessions;
+    /** The cookie that ties a sign-in at the provider to the browser that began it. */
+    private static final String ATTEMPT = Sessions.COOKIE + "-attempt";
 
-    SessionRoutes(Core core, Sessions sessions) {
+    private static final long ATTEMPT_SECONDS = 900;
+
+    private final Core core;
+    private final Answers answers;
+    private final Doorkeeper door;
+    private final Sessions sessions;
+    private final People people;
+
+    /** The holder of a session that was opened with a credential. */
+    private record OfOperator(Fabric fabric, OperatorId operator) implements Sessions.Holder {
+        @Override
+        public String id() {
+            return operator.text();
+        }
+
+        @Override
+        public Caller caller(String from) {
+            return fabric.view()
+                    .operator(operator)
+                    .<Caller>map(found -> new Caller.Credentialed(found, from))
+                    .orElse(new Caller.Nobody(from, "this operator was revoked"));
+        }
+    }
+
+    SessionRoutes(Core core, Answers answers, Doorkeeper door, Sessions sessions, People people) {
         this.core = core;
+        this.answers = answers;
+        this.door = door;
         this.sessions = sessions;
+        this.people = people;
     }
 
     void open(Exchange exchange) {
-        Operator operator = operator(exchange);
-        if (exchange.header("Authorization") == null) {
-            // Otherwise a session that is about to end could go on for ever.
-            throw new ProblemException(
-                    403, Reason.NOT_ALLOWED, "a session is opened with a credential, not with another one");
+        Answers.json(exchange, 201, begin(exchange, holderOfCredential(exchange)));
+    }
+
+    private Session begin(Exchange exchange, Sessions.Holder holder) {
+        if (!(holder.caller(exchange.caller().from()) instanceof Caller.Staff staff)) {
+            throw refused("this operator has no access any more");
         }
-        String secret = sessions.open(operator, core.fabric().view());
-        exchange.header("Set-Cookie", Sessions.COOKIE + "=" + secret + ATTRIBUTES);
-        answer(exchange, 201, operator, secret);
+        String secret = sessions.open(holder);
+        exchange.header("Set-Cookie", Sessions.COOKIE + "=" + secret + ATTRIBUTES)
+                .header("Cache-Control", "no-store");
+        return session(staff, secret);
+    }
+
+    /** Only a credential opens a session: else one that is about to end could go on for ever. */
+    private Sessions.Holder holderOfCredential(Exchange exchange) {
+        if (exchange.header("Authorization") != null && exchange.caller() instanceof Caller.Credentialed credentialed) {
+            return new OfOperator(core.fabric(), credentialed.operator().id());
+        }
+        throw new ProblemException(
+                403, Reason.NOT_ALLOWED, "this takes an operator's credential, not a session or a person's token");
     }
 
     void show(Exchange exchange) {
-        answer(
-                exchange,
-                200,
-                operator(exchange),
-                exchange.header("Authorization") == null ? exchange.cookie(Sessions.COOKIE) : null);
+        Answers.json(exchange.header("Cache-Control", "no-store"), 200, Objects.requireNonNull(sessionOf(exchange)));
+    }
+
+    private @Nullable Session sessionOf(Exchange exchange) {
+        String secret = exchange.header("Authorization") == null ? exchange.cookie(Sessions.COOKIE) : null;
+        return exchange.caller() instanceof Caller.Staff staff ? session(staff, secret) : null;
+    }
+
+    private Session session(Caller.Staff staff, @Nullable String secret) {
+        return new Session(
+                staff instanceof Caller.Credentialed credentialed
+                        ? credentialed.operator().id()
+                        : null,
+                staff.name(),
+                staff.access().text(),
+                secret == null ? null : sessions.ends(secret).orElse(null));
     }
 
     void close(Exchange exchange) {
@@ -47,19 +109,80 @@ final class SessionRoutes {
                 .status(204);
     }
 
-    private void answer(Exchange exchange, int status, Operator operator, @Nullable String secret) {
-        Instant ends = secret == null ? null : sessions.ends(secret).orElse(null);
+    /** Answers anybody, so that a look at the page is no refusal in the audit chain. */
+    void offer(Exchange exchange) {
         exchange.header("Cache-Control", "no-store");
-        Answers.json(
+        ProviderOffer provider = people.provider().map(this::offer).orElse(null);
+        if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
+            Answers.json(exchange, 200, new SignInOffer(sessionOf(exchange), provider, null));
+            return;
+        }
+        Attempt attempt = attempt(exchange, Sessions.newSecret());
+        exchange.header("Set-Cookie", ATTEMPT + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + ATTRIBUTES);
+        answers.later(
                 exchange,
-                status,
-                new Session(operator.id(), operator.name(), operator.access().text(), ends));
+                CompletableFuture.supplyAsync(() -> people.authorization(attempt), people.threads()),
+                200,
+                page -> new SignInOffer(null, provider, page.toString()));
     }
 
-    private static Operator operator(Exchange exchange) {
-        if (exchange.caller() instanceof Caller.Credentialed credentialed) {
-            return credentialed.operator();
+    private ProviderOffer offer(IdentityProvider provider) {
+        return new ProviderOffer(
+                provider.issuer(),
+                provider.client(),
+                provider.scopes(),
+                provider.recheck().toSeconds(),
+                "fabric operator login --manager " + core.api() + " --pin "
+                        + core.keyring().cluster() + "." + core.keyring().pin().hex());
+    }
+
+    private static Attempt attempt(Exchange exchange, String secret) {
+        try {
+            return new Attempt(secret, new URI(SameOrigin.origin(exchange) + UiFiles.PATH));
+        } catch (URISyntaxException e) {
+            throw Answers.invalid("the header Host names no host");
         }
-        throw new IllegalStateException("only operators sign in");
+    }
+
+    void link(Exchange exchange) {
+        String link = "https://" + core.api() + UiFiles.PATH + "#code=" + sessions.link(holderOfCredential(exchange));
+        Instant expires = core.clock().instant().plus(Sessions.LINK_LIFE).truncatedTo(ChronoUnit.SECONDS);
+        Answers.json(exchange.header("Cache-Control", "no-store"), 201, new SignInLink(link, expires));
+    }
+
+    void redeem(Exchange exchange) {
+        SignInCode body = Answers.body(exchange, SignInCode.class);
+        CompletableFuture<Session> opened = CompletableFuture.supplyAsync(
+                () -> begin(exchange, body.state() == null ? ofLink(body) : ofProvider(exchange, body)),
+                body.state() == null ? Runnable::run : people.threads());
+        answers.later(
+                exchange,
+                opened.whenComplete((session, failure) -> {
+                    if (failure != null) {
+                        door.refused(exchange.caller(), "POST /v1/sign-in");
+                    }
+                }),
+                201,
+                session -> session);
+    }
+
+    private Sessions.Holder ofLink(SignInCode body) {
+        return sessions.redeem(body.code())
+                .orElseThrow(() -> refused("this link was used or has expired; 'fabric operator login' makes another"));
+    }
+
+    private Sessions.Holder ofProvider(Exchange exchange, SignInCode body) {
+        String secret = exchange.cookie(ATTEMPT);
+        Attempt attempt = secret == null ? null : attempt(exchange, secret);
+        if (attempt == null
+                || !attempt.state().equals(body.state())
+                || body.code().isBlank()) {
+            throw refused("this sign-in was not begun in this browser, or too long ago; sign in again");
+        }
+        return people.redeem(attempt, body.code());
+    }
+
+    private static ProblemException refused(String why) {
+        return new ProblemException(401, ProblemType.UNAUTHENTICATED, why);
     }
 }

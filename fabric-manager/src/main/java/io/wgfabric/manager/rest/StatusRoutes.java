@@ -65,8 +65,8 @@ final class StatusRoutes {
 
     void status(Exchange exchange) {
         boolean exact = Answers.flag(exchange, "exact")
-                && exchange.caller() instanceof Caller.Credentialed asking
-                && asking.operator().access() == Operator.Access.ADMIN;
+                && exchange.caller() instanceof Caller.Staff asking
+                && asking.access() == Operator.Access.ADMIN;
         answers.laterRead(exchange, answers.newestFor(exchange), read -> answer(read, exact));
     }
 

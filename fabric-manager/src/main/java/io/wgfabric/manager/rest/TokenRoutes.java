@@ -3,7 +3,6 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
@@ -45,13 +44,7 @@ final class TokenRoutes {
         if (issued.token().role() != Role.DEVICE) {
             return TokenRow.TokenCreated.of(row(issued.token()), issued.text());
         }
-        String api = core.fabric()
-                .view()
-                .node(core.self())
-                .map(Node::services)
-                .orElseThrow()
-                .api();
-        String link = "https://" + api + UiFiles.PATH + "#join=" + issued.text();
+        String link = "https://" + core.api() + UiFiles.PATH + "#join=" + issued.text();
         return new TokenRow.TokenCreated(
                 row(issued.token()),
                 issued.text(),

@@ -44,6 +44,11 @@ final class UiFiles {
             "tokens.js",
             "addresses.js",
             "access.js",
+            "trouble.js",
+            "routes.js",
+            "names.js",
+            "operators.js",
+            "settings.js",
             "audit.js",
             "metrics.js");
 

@@ -5,10 +5,10 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.Operator.Access;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.Caller.Credentialed;
 import io.wgfabric.manager.rest.Caller.Lapsed;
 import io.wgfabric.manager.rest.Caller.Member;
 import io.wgfabric.manager.rest.Caller.Removed;
+import io.wgfabric.manager.rest.Caller.Staff;
 import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -61,13 +61,9 @@ enum Who {
                 caller instanceof Member member
                         && member.node().isActive()
                         && member.node().isManager();
-            case VIEWER -> caller instanceof Credentialed;
-            case OPERATOR ->
-                caller instanceof Credentialed credentialed
-                        && credentialed.operator().access().compareTo(Access.OPERATOR) >= 0;
-            case ADMIN ->
-                caller instanceof Credentialed credentialed
-                        && credentialed.operator().access().compareTo(Access.ADMIN) >= 0;
+            case VIEWER -> caller instanceof Staff;
+            case OPERATOR -> caller instanceof Staff staff && staff.access() != Access.VIEWER;
+            case ADMIN -> caller instanceof Staff staff && staff.access() == Access.ADMIN;
             case LOOPBACK -> isLoopback(caller.from());
         };
     }

@@ -50,7 +50,7 @@ public final class Access {
 
     /** Returns a client with an operator's file, and its trust. */
     public static Way operatorWay(Path file) throws IOException {
-        OperatorFile operator = OperatorFile.read(file);
+        OperatorFile operator = OperatorFile.read(file).renewed(file);
         return operator(
                 operator,
                 List.of(),
@@ -171,6 +171,16 @@ public final class Access {
         Set<String> managers = new LinkedHashSet<>(operator.managers());
         managers.addAll(more);
         return new Way(new ControlClient(Tls.context(trust), List.copyOf(managers), operator.credential()), trust);
+    }
+
+    /** Returns a client without a credential, which believes the managers of this file's cluster. */
+    public static ControlClient anonymous(OperatorFile file) {
+        return new ControlClient(Tls.context(trust(believed(file), file.cluster())), file.managers(), null);
+    }
+
+    /** Returns a client with an operator's file that is not stored yet. */
+    public static ControlClient operator(OperatorFile file) {
+        return operator(file, List.of(), trust(believed(file), file.cluster())).client();
     }
 
     /** Returns the files of a manager's own node, in its data folder. */

@@ -132,6 +132,19 @@ public final class FabricServer implements AutoCloseable {
         }
     }
 
+    /**
+     * Takes the tunnel and the rules of a manager that does not run off this machine, and erases its folder. The cluster
+     * is not told.
+     *
+     * @throws IOException if the manager runs; then nothing was changed
+     */
+    public static void erase(Path data) throws IOException {
+        try (DataFolder folder = DataFolder.open(data)) {
+            Leave.takeDown(folder.node());
+            folder.discard();
+        }
+    }
+
     /** Returns the settings of the manager in this folder. */
     public static Settings settings(Path data) throws IOException {
         return DataFolder.settings(data);

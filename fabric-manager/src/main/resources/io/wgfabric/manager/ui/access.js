@@ -1,6 +1,6 @@
 import { change, get } from "./api.js";
-import { attempt } from "./dialog.js";
-import { el, field, moment, mono, show, table } from "./dom.js";
+import { ask, attempt } from "./dialog.js";
+import { button, el, field, moment, mono, show, table } from "./dom.js";
 
 export const title = "Access";
 
@@ -41,11 +41,20 @@ function question() {
   return el("section", { class: "card" }, form, answer);
 }
 
-function draft() {
+async function enforce(text, context) {
+  const found = await attempt(() => change("POST", "/v1/policy/test", JSON.parse(text)), "Tested");
+  if (found && await ask("Set this policy?", effect(found), "Set", [], true)) {
+    await attempt(() => change("PUT", "/v1/policy", JSON.parse(text)), "The policy is in force");
+    context.refresh();
+  }
+}
+
+function draft(context) {
   const answer = el("p", { role: "status", class: "said" });
   const text = el("textarea", { id: "draft", name: "draft", required: true, class: "mono", rows: "8", cols: "80", spellcheck: "false" });
   const form = el("form", {}, field("A policy in JSON", text),
-    el("button", { type: "submit", class: "main" }, "Test"));
+    el("button", { type: "submit", class: "main" }, "Test"),
+    context.isAdmin && button("Set", "set", () => enforce(text.value, context)));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     answer.textContent = "";
@@ -57,10 +66,10 @@ function draft() {
   return { text, section: el("section", { class: "card" }, form, answer) };
 }
 
-export function open(place) {
+export function open(place, context) {
   const policy = el("div", {});
   const versions = el("div", {});
-  const next = draft();
+  const next = draft(context);
   let shown = "";
   place.append(question(), policy, el("h2", {}, "Try another policy"), next.section, el("h2", {}, "Versions"), versions);
   return {

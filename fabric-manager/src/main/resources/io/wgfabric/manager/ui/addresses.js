@@ -1,6 +1,6 @@
 import { change, list } from "./api.js";
 import { ask, attempt } from "./dialog.js";
-import { button, el, field, moment, mono, show, status, table } from "./dom.js";
+import { button, el, field, form, input, moment, mono, show, status, table } from "./dom.js";
 
 export const title = "Addresses";
 
@@ -13,19 +13,21 @@ async function release(use, context) {
 }
 
 function reservation(context) {
-  const form = el("form", {},
-    field("Address", el("input", { id: "address", name: "address", required: true, class: "mono" })),
-    field("For the node of this name", el("input", { id: "name", name: "name", required: true })),
-    el("button", { type: "submit", class: "main" }, "Reserve"));
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    const wish = Object.fromEntries(new FormData(form));
+  const fields = [field("Address", input("address", { required: true, class: "mono" })), field("For the node of this name", input("name", { required: true }))];
+  return el("section", { class: "card" }, form("Reserve", fields, async (wish, filled) => {
     if (await attempt(() => change("POST", "/v1/ipam/reservations", wish), `${wish.address} is reserved for ${wish.name}`)) {
-      form.reset();
+      filled.reset();
       context.refresh();
     }
-  });
-  return el("section", { class: "card" }, form);
+  }));
+}
+
+async function addPool(context) {
+  const wish = await ask("Add a pool", "A pool is never taken away.", "Add", [field("Network", input("pool", { required: true, class: "mono", placeholder: "10.81.0.0/16" }))]);
+  if (wish) {
+    await attempt(() => change("POST", "/v1/ipam/pools", wish), `${wish.pool} is added`);
+    context.refresh();
+  }
 }
 
 export function open(place, context) {
@@ -35,6 +37,9 @@ export function open(place, context) {
   place.append(pools, el("h2", {}, "Addresses"));
   if (context.mayAct) {
     place.append(reservation(context), el("br"));
+  }
+  if (context.isAdmin) {
+    context.tools.append(button("Add a pool", "pool", () => addPool(context)));
   }
   place.append(uses);
   return {

@@ -48,6 +48,11 @@ export async function change(method, path, body) {
 export const signIn = async (credential) =>
   (await send("POST", "/v1/session", { Authorization: `Bearer ${credential}` })).json();
 
+/** Signs in with the code of a link, or with the code and state from the identity provider. */
+export const redeem = async (code, state) => (await send("POST", "/v1/sign-in", {}, { code, state })).json();
+
+export const blob = async (path) => (await send("GET", path, {})).blob();
+
 export const signOut = () => send("DELETE", "/v1/session", {});
 
 /** Compares by name, with numbers in names as numbers. */
@@ -58,7 +63,7 @@ export async function list(path) {
   const items = [];
   let next = "";
   for (let part = 0; part < MAX_PARTS && next !== undefined && next !== null; part++) {
-    const answer = await get(path + (next === "" ? "" : `?after=${encodeURIComponent(next)}`));
+    const answer = await get(path + (next === "" ? "" : `${path.includes("?") ? "&" : "?"}after=${encodeURIComponent(next)}`));
     items.push(...answer.items);
     next = answer.next;
   }

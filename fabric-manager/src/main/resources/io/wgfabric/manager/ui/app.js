@@ -1,8 +1,9 @@
 // The page: who is signed in, which view is open, and when it is asked for again.
-import { get, signOut } from "./api.js";
+import { get, redeem, signOut } from "./api.js";
 import { button, el, moment, tick } from "./dom.js";
 import { tell } from "./dialog.js";
 import { signin } from "./signin.js";
+import * as trouble from "./trouble.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
 import * as devices from "./devices.js";
@@ -10,10 +11,14 @@ import * as mesh from "./mesh.js";
 import * as tokens from "./tokens.js";
 import * as addresses from "./addresses.js";
 import * as access from "./access.js";
+import * as routes from "./routes.js";
+import * as names from "./names.js";
+import * as operators from "./operators.js";
+import * as settings from "./settings.js";
 import * as audit from "./audit.js";
 import * as metrics from "./metrics.js";
 
-const VIEWS = { overview, nodes, devices, mesh, tokens, addresses, access, audit, metrics };
+const VIEWS = { overview, nodes, devices, mesh, routes, names, access, tokens, addresses, operators, settings, audit, metrics };
 
 /** The pause between two questions whether anything has changed. */
 const ASK_MILLIS = 3_000;
@@ -24,19 +29,17 @@ const HEARTBEATS_AFTER = 3;
 const main = document.getElementById("main");
 const nav = document.getElementById("views");
 const state = document.getElementById("state");
+const alarm = document.getElementById("alarm");
 const who = document.getElementById("who");
 
+let provider;
 let session = null;
 let open = null;
 let timer;
 let busy = false;
 let known = "";
 let unchanged = 0;
-
-function named(hash) {
-  const name = hash.slice(1);
-  return Object.hasOwn(VIEWS, name) ? name : "overview";
-}
+let lostAt = null;
 
 function signedIn(opened) {
   session = opened;
@@ -50,10 +53,13 @@ function signedOut(why) {
   clearTimeout(timer);
   session = null;
   open = null;
+  known = "";
+  main.removeAttribute("aria-busy");
   nav.hidden = true;
   who.replaceChildren();
   state.textContent = "";
-  signin(main, why, signedIn);
+  alarm.replaceChildren();
+  signin(main, why, provider, signedIn);
 }
 
 async function leave() {
@@ -66,7 +72,8 @@ async function leave() {
 }
 
 function go() {
-  const name = named(location.hash);
+  const [asked, query] = location.hash.slice(1).split("?");
+  const name = Object.hasOwn(VIEWS, asked) ? asked : "overview";
   for (const link of nav.children) {
     if (link.getAttribute("href") === `#${name}`) {
       link.setAttribute("aria-current", "page");
@@ -77,8 +84,16 @@ function go() {
   const view = VIEWS[name];
   document.title = `${view.title} – WireGuard Fabric`;
   const place = el("div", {});
-  main.replaceChildren(el("h1", {}, view.title), place);
-  open = view.open(place, { mayAct: session.access !== "viewer", refresh: () => refresh(true) });
+  const tools = el("div", { class: "tools" });
+  main.replaceChildren(el("div", { class: "title" }, el("h1", {}, view.title), tools), el("p", { class: "loading" }, "Loading…"), place);
+  main.setAttribute("aria-busy", "true");
+  open = view.open(place, {
+    mayAct: session.access !== "viewer",
+    isAdmin: session.access === "admin",
+    find: new URLSearchParams(query).get("find") ?? "",
+    tools,
+    refresh: () => refresh(true),
+  });
   refresh(true);
 }
 
@@ -95,15 +110,24 @@ async function refresh(force) {
     const mark = JSON.stringify([now.revision, now.epoch, now.nodes, now.leader, now.managers]);
     unchanged = mark === known ? unchanged + 1 : 0;
     if (force || unchanged % HEARTBEATS_AFTER === 0) {
-      await shown.update(now, () => shown === open && session !== null);
+      const isOpen = () => shown === open && session !== null;
+      await shown.update(now, isOpen);
+      if (isOpen()) {
+        main.removeAttribute("aria-busy");
+      }
+    }
+    if (mark !== known) {
+      await trouble.announce(alarm, now);
     }
     known = mark;
+    lostAt = null;
     state.replaceChildren(now.stale ? "No majority confirms this: it may be out of date" : `Live · revision ${now.revision}`);
   } catch (refusal) {
     if (refusal.status === 401) {
-      signedOut("You are signed out; sign in again.");
+      signedOut(`You are signed out: ${refusal.message.split(";")[0]}.`);
     } else {
-      state.replaceChildren("Not live since ", moment(new Date().toISOString()), `: ${refusal.message}`);
+      lostAt ??= new Date().toISOString();
+      state.replaceChildren(el("strong", { class: "offline" }, "Not live, lost ", moment(lostAt), `: ${refusal.message}`));
     }
   } finally {
     busy = false;
@@ -124,11 +148,28 @@ addEventListener("hashchange", () => {
 document.addEventListener("visibilitychange", () => document.hidden || refresh(true));
 setInterval(tick, 1_000);
 
-const token = new URLSearchParams(location.hash.slice(1)).get("join");
-if (token === null) {
-  await get("/v1/session").then(signedIn, () => signedOut(""));
-} else {
-  // The token shall not stay in the address bar.
-  history.replaceState(null, "", location.pathname);
-  devices.join(main, token);
+async function begin() {
+  // A link has its secret behind the "#"; the identity provider answers behind the "?".
+  const given = new URLSearchParams(location.search === "" ? location.hash.slice(1) : location.search);
+  if (["join", "code", "error"].some((name) => given.has(name))) {
+    history.replaceState(null, "", location.pathname);
+  }
+  if (given.has("join")) {
+    devices.join(main, given.get("join"));
+    return;
+  }
+  try {
+    const offer = await get("/v1/sign-in");
+    provider = offer.provider;
+    const opened = given.has("code") ? await redeem(given.get("code"), given.get("state") ?? undefined) : offer.session;
+    if (opened) {
+      signedIn(opened);
+    } else {
+      signedOut(given.has("error") ? "The identity provider did not sign you in." : "");
+    }
+  } catch (refusal) {
+    signedOut(refusal.message);
+  }
 }
+
+await begin();

@@ -1,5 +1,5 @@
-import { get } from "./api.js";
-import { button, el, mono, show, status, table } from "./dom.js";
+import { get, list } from "./api.js";
+import { button, el, show, status, table } from "./dom.js";
 
 export const title = "Audit";
 
@@ -26,7 +26,10 @@ export function open(place) {
 
   async function draw() {
     const wanted = after;
-    const found = await get(`/v1/audit?limit=${PART}${after === null ? "" : `&after=${after}`}`);
+    const [found, ...known] = await Promise.all([
+      get(`/v1/audit?limit=${PART}${after === null ? "" : `&after=${after}`}`), list("/v1/nodes?all=true"), list("/v1/operators")]);
+    const names = new Map(known.flat().map((each) => [each.id, each.name]));
+    const named = (id) => el("span", { title: id }, names.get(id) ?? id);
     if (wanted !== after || !valid()) {
       return;
     }
@@ -44,8 +47,8 @@ export function open(place) {
       ["No.", "Time", "Who", "Action", "Subject", "Outcome", "Detail"],
       items.map((entry) => [String(entry.number),
         el("span", { class: "mono" }, entry.time.replace("T", " ").replace(/\.\d+Z$|Z$/, "Z")),
-        mono(`${entry.actor.kind.toLowerCase()} ${entry.actor.id}${entry.actor.from ? ` from ${entry.actor.from}` : ""}`),
-        entry.action, mono(entry.subject),
+        el("span", {}, named(entry.actor.id), el("small", {}, entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : ""))),
+        entry.action, named(entry.subject),
         entry.outcome === "accepted" ? status("accepted") : el("span", { class: "status refused" }, entry.outcome),
         entry.detail]),
       "Nothing was written yet."));

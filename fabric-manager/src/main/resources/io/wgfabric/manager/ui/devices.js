@@ -1,19 +1,13 @@
 // Adds and lists nodes without an agent. The holder of a token adds his own device here too, without signing in.
 import { byName, change, list } from "./api.js";
 import { attempt } from "./dialog.js";
-import { button, bytes, checkbox, el, field, moment, mono, qr, show, status, table } from "./dom.js";
+import { button, bytes, checkbox, download, el, field, form, input, items, moment, mono, qr, show, status, table } from "./dom.js";
 import { actions } from "./nodes.js";
 
 export const title = "Devices";
 
 /** Saves the file under a new name each time: WireGuard refuses "phone (1).conf", which a browser would make. */
-function save(added) {
-  const link = el("a", {
-    href: URL.createObjectURL(new Blob([added.file], { type: "application/octet-stream" })),
-    download: added.fileName.replace(".", `-${crypto.randomUUID().slice(0, 3)}.`),
-  });
-  link.click();
-}
+const save = (added) => download(added.fileName.replace(".", `-${crypto.randomUUID().slice(0, 3)}.`), added.file);
 
 /** Shows the file, which can be read this one time only. */
 function reveal(place, added) {
@@ -29,20 +23,13 @@ function reveal(place, added) {
 /** @param send gets the device that is asked for, and all answers of the form */
 function creation(fields, send) {
   const result = el("div", { "aria-live": "polite" });
-  const form = el("form", {},
-    field("Name", el("input", { id: "name", name: "name", required: true, maxlength: "63", placeholder: "phone-1", autocapitalize: "none" })),
-    ...fields,
-    checkbox("exit", "All its traffic"),
-    el("button", { type: "submit", class: "main" }, "Add device"));
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    const wish = Object.fromEntries(new FormData(form));
+  const all = [field("Name", input("name", { required: true, maxlength: "63", placeholder: "phone-1" })), ...fields, checkbox("exit", "All its traffic")];
+  return el("section", { class: "card" }, form("Add device", all, async (wish) => {
     const added = await attempt(() => send({ name: wish.name.trim(), exit: wish.exit === "on" }, wish), "The device is added");
     if (added) {
       reveal(result, added);
     }
-  });
-  return el("section", { class: "card" }, form, result);
+  }), result);
 }
 
 /** Shows the page that the link of a token leads to. */
@@ -58,7 +45,7 @@ export function open(place, context) {
       field("Expires after days (empty: never)", el("input", { id: "days", name: "days", type: "number", min: "1" }))];
     place.append(creation(fields, (device, wish) => change("POST", "/v1/devices", {
       ...device,
-      tags: wish.tags.split(",").map((tag) => tag.trim()).filter((tag) => tag !== ""),
+      tags: items(wish.tags),
       ttlSeconds: wish.days ? Number(wish.days) * 86_400 : undefined,
     }).finally(context.refresh)), el("h2", {}, "Devices"));
   }

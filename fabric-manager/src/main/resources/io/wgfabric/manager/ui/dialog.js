@@ -38,8 +38,19 @@ export function ask(title, text, action, inputs = [], danger = false) {
   });
 }
 
+/** Shows a result until it is closed; then nothing of it stays in the page. */
+export function present(title, fill) {
+  const dialog = document.getElementById("dialog");
+  const place = el("div", {});
+  dialog.replaceChildren(el("h2", { id: "dialog-title" }, title), place);
+  dialog.addEventListener("close", () => place.replaceChildren(), { once: true });
+  dialog.showModal();
+  fill(place, () => dialog.close());
+}
+
 /** Runs an action, and shows a message about how it went. */
 export async function attempt(action, done) {
+  document.body.classList.add("busy");
   try {
     const result = await action();
     tell(done);
@@ -47,5 +58,7 @@ export async function attempt(action, done) {
   } catch (refusal) {
     tell(refusal.message, true);
     return undefined;
+  } finally {
+    document.body.classList.remove("busy");
   }
 }

@@ -33,6 +33,9 @@ export function show(place, ...children) {
   }
 }
 
+/** A table with more columns needs a wide screen; on others each row becomes a card. */
+const FEW_COLUMNS = 5;
+
 /** @param columns their heads @param rows arrays of cells: texts, elements or null; the first names the row */
 export function table(caption, columns, rows, empty) {
   if (rows.length === 0) {
@@ -43,7 +46,7 @@ export function table(caption, columns, rows, empty) {
       place === 0
         ? el("th", { scope: "row" }, cell)
         : el("td", columns[place] === "Actions" ? { class: "actions" } : { "data-label": columns[place] }, cell ?? ""))));
-  return el("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": caption },
+  return el("div", { class: columns.length > FEW_COLUMNS ? "scroll wide" : "scroll", tabindex: "0", role: "region", "aria-label": caption },
     el("table", {},
       el("caption", {}, caption),
       el("thead", {}, el("tr", {}, ...columns.map((column) => el("th", { scope: "col" }, column)))),
@@ -63,13 +66,42 @@ export function button(label, key, action, kind = "") {
   return el("button", { type: "button", class: kind, "data-key": key, on: action }, label);
 }
 
-/** Makes a field with its label. */
-export function field(label, input) {
-  return el("div", { class: "field" }, el("label", { for: input.id }, label), input);
+/** Makes a link to a view; "find" is what the view looks for at once. */
+export const link = (text, view, find) => el("a", { href: `#${view}${find ? `?${new URLSearchParams({ find })}` : ""}` }, text);
+
+export const select = (name, options, chosen) =>
+  el("select", { id: name, name }, ...options.map(([value, label]) => el("option", { value, selected: value === chosen }, label)));
+
+export const input = (name, attributes = {}) => el("input", { id: name, name, autocapitalize: "none", ...attributes });
+
+/** Reads a text with commas between its items. */
+export const items = (text) => text.split(",").map((item) => item.trim()).filter((item) => item !== "");
+
+export const role = (row) => (row.role === "mgmt" ? "manager" : row.role);
+
+/** Makes a form whose answers go to a function; it is sent nowhere, which the page's policy forbids. */
+export function form(action, fields, submit) {
+  const made = el("form", {}, ...fields, el("button", { type: "submit", class: "main" }, action));
+  made.addEventListener("submit", (event) => {
+    event.preventDefault();
+    submit(Object.fromEntries(new FormData(made)), made);
+  });
+  return made;
 }
 
-export function checkbox(name, label) {
-  return el("div", { class: "check" }, el("input", { type: "checkbox", id: name, name }), el("label", { for: name }, label));
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
+  el("a", { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+/** Makes a field with its label. */
+export function field(label, control) {
+  return el("div", { class: "field" }, el("label", { for: control.id }, label), control);
+}
+
+export function checkbox(name, label, checked = false) {
+  return el("div", { class: "check" }, el("input", { type: "checkbox", id: name, name, checked }), el("label", { for: name }, label));
 }
 
 /** Shows a QR code that a manager has drawn; null if there is none. As a picture it can run no script. */

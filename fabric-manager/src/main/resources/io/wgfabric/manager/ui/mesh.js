@@ -1,7 +1,7 @@
 // Shows how nodes reach each other, pair by pair, as their heartbeats tell it. Only the pairs that are shown are asked
 // for: of a few nodes all pairs, of many those of the node that is chosen.
 import { byName, get, list } from "./api.js";
-import { age, el, field, show, status, table } from "./dom.js";
+import { age, el, field, link, show, status, table } from "./dom.js";
 import { matrix } from "./matrix.js";
 import { counts, expected, handshakeOf, isCentre, otherEnd, pairsOf, pairsWith, parse, pathOf, STATES } from "./pairs.js";
 import { NARROW, ring } from "./ring.js";
@@ -52,7 +52,8 @@ function pairTable(caption, pairs, name) {
     "There is no pair: a pair is two nodes that both take part in the mesh.");
 }
 
-export function open(place) {
+/** @param pictureOnly whether the tables, and the list of nodes to choose from, are left out */
+export function open(place, { pictureOnly }) {
   const about = el("p", { class: "soft" });
   const select = el("select", { id: "chosen" });
   const picture = el("div", { class: "card picture" });
@@ -60,7 +61,7 @@ export function open(place) {
   let data = null;
   let chosenId = "";
   let options = "";
-  place.append(about, el("form", {}, field("Pairs of", select)), el("br"), picture, tables);
+  place.append(...(pictureOnly ? [picture] : [about, el("form", {}, field("Pairs of", select)), el("br"), picture, tables]));
   select.addEventListener("change", () => choose(data.nodes.find((node) => node.id === select.value) ?? null));
   new ResizeObserver(() => draw()).observe(picture);
 
@@ -72,8 +73,8 @@ export function open(place) {
     }
   }
 
-  async function ask() {
-    const [policy, members] = await Promise.all([get("/v1/mesh"), list("/v1/nodes")]);
+  async function ask(known) {
+    const [policy, members] = await Promise.all([get("/v1/mesh"), known ?? list("/v1/nodes")]);
     const nodes = members.filter((member) => !member.device);
     nodes.sort((a, b) => isCentre(b) - isCentre(a) || byName(a, b));
     const node = nodes.find((each) => each.id === chosenId);
@@ -110,11 +111,14 @@ export function open(place) {
     const drawing = { nodes, pairs, chosen, choose, name, width };
     if (nodes.length <= (width < NARROW ? RING_FOR_NARROW : RING_FOR)) {
       show(picture, ring(drawing), legend(),
-        el("p", { class: "soft" }, "A filled dot is a manager, a ring around it a hub. Choose a node to read of its pairs; the arrow keys go from node to node."));
+        el("p", { class: "legend" }, "A filled dot is a manager, a ring around it a hub. Choose a node for its pairs; the arrow keys move."));
     } else if (whole) {
       show(picture, legend(), matrix(drawing));
     } else {
-      show(picture, el("p", {}, `${nodes.length} nodes are too many for one picture. Choose one to see its pairs.`));
+      show(picture, el("p", {}, `${nodes.length} nodes are too many for one picture. `, link("Choose one", "mesh"), " to see its pairs."));
+    }
+    if (pictureOnly) {
+      return;
     }
     const summary = nodes.map((node) => {
       const own = whole ? counts(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
@@ -134,10 +138,10 @@ export function open(place) {
         summary, "No node has joined yet."));
   }
 
-  return {
-    async update() {
-      await ask();
-      draw(true);
-    },
-  };
+  async function drawAnew(known) {
+    await ask(known);
+    draw(true);
+  }
+
+  return { update: () => drawAnew(), draw: drawAnew };
 }

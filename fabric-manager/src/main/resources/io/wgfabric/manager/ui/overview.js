@@ -1,56 +1,37 @@
-import { byName } from "./api.js";
-import { el, facts, mono, show, status, table } from "./dom.js";
+import { byName, list } from "./api.js";
+import { button, el, facts, mono, show, status, table } from "./dom.js";
+import * as mesh from "./mesh.js";
+import { addMachine } from "./tokens.js";
+import * as trouble from "./trouble.js";
 
 export const title = "Overview";
 
-const HEALTHY = ["leader", "follower"];
-
-/** Says in words what an operator should look at. */
-function concerns(now) {
-  const found = [];
-  if (now.stale) found.push("No majority of the managers answers: what is shown may be out of date, and nothing can be changed.");
-  if (!now.leader) found.push("No leader is known.");
-  const away = now.managers.filter((manager) => !HEALTHY.includes(manager.role)).map((manager) => manager.name);
-  if (away.length > 0) found.push(`Managers that take no part in decisions: ${away.join(", ")}.`);
-  const { offline, suspect, pending, quarantined } = now.nodes;
-  if (offline + suspect > 0) found.push(`Nodes that are not heard of: ${offline} offline, ${suspect} suspect.`);
-  if (pending > 0) found.push(`Nodes that wait for approval: ${pending}.`);
-  if (quarantined > 0) found.push(`Nodes in quarantine: ${quarantined}.`);
-  return found;
-}
-
-export function open(place) {
+export function open(place, context) {
+  const wrong = el("div", {});
+  const picture = el("div", {});
+  const side = el("div", {});
+  place.append(wrong, el("div", { class: "overview" }, picture, side));
+  const drawing = mesh.open(picture, { pictureOnly: true });
+  if (context.mayAct) {
+    context.tools.append(
+      button("Add a machine", "machine", () => addMachine(context), "main"),
+      button("Add a device", "device", () => location.assign("#devices")));
+  }
   return {
     async update(now) {
-      const found = concerns(now);
-      show(place,
-        el("section", { class: "card" },
-          found.length === 0
-            ? el("p", { class: "status online" }, "All managers and nodes are well")
-            : el("ul", {}, ...found.map((text) => el("li", {}, text)))),
-        el("h2", {}, "Cluster"),
+      const nodes = await list("/v1/nodes");
+      const machines = nodes.filter((node) => !node.device);
+      show(wrong, trouble.section(now, nodes, context));
+      show(side,
         facts([
-          ["Leader", now.leader ? now.leader.name : "none"],
-          ["Term", String(now.raft.term)],
-          ["Revision", String(now.revision)],
-          ["Nodes online", `${now.nodes.online} of ${now.nodes.total}`],
-          ["Tokens", String(now.tokens)],
-          ["Votes", String(now.voters.length)],
+          ["Machines online", `${machines.filter((node) => node.status === "online").length} of ${machines.length}`],
+          ["Devices", String(nodes.length - machines.length)],
         ]),
-        el("h2", {}, "Managers"),
-        table("Managers and what they do in decisions", ["Name", "Role", "Node", "Address", "Level"],
-          [...now.managers].sort(byName).map((manager) => [
-            manager.name + (manager.id === now.manager.id ? " (answers this page)" : ""),
-            status(manager.role), status(manager.status), mono(manager.api), String(manager.supports)]),
+        table("Managers", ["Name", "Role", "Address"],
+          [...now.managers].sort(byName).map((manager) => [manager.name, status(manager.role), mono(manager.api)]),
           "There are no managers."),
-        el("h2", {}, "This manager"),
-        table("What the manager that answers knows", ["What", "Value"], [
-          ["Cluster", mono(now.cluster)],
-          ["Version", `${now.version}, cluster level ${now.level}, epoch ${now.epoch}`],
-          ["Log", `${now.raft.role}, committed ${now.raft.committed}, applied ${now.raft.applied}`],
-          ["State’s digest", mono(now.digest)],
-          ["Pools", mono(now.pools.join(", "))],
-        ], ""));
+        now.managers.length < 3 ? el("p", { class: "card soft" }, "With three managers any one of them may fail.") : null);
+      await drawing.draw(nodes);
     },
   };
 }

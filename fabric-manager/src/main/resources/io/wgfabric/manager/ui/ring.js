@@ -88,6 +88,7 @@ export function ring({ nodes, pairs, chosen, choose, name, width }) {
       "aria-label": `${node.name}, ${node.status}: ${own.direct} direct, ${own.relayed} relayed, ${own.down} without a session, ${own.unknown} not told of`,
     },
     svg("title", {}, `${node.name}: ${node.status}`),
+    node.status === "online" ? svg("circle", { class: "beat", r: radius }) : null,
     svg("circle", { class: "focus", r: radius + 7 }),
     node.hub ? svg("circle", { class: "hub", r: radius + 5 }) : null,
     svg("circle", { class: `node ${node.role === "mgmt" ? "manager" : ""}`, r: radius }),

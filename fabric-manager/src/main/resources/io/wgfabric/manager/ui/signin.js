@@ -1,6 +1,6 @@
 // Exchanges an operator's credential for a session. The credential is neither stored nor shown.
-import { signIn } from "./api.js";
-import { el, field } from "./dom.js";
+import { get, signIn } from "./api.js";
+import { button, el, field, mono } from "./dom.js";
 
 const MAX_FILE = 64 * 1024;
 
@@ -19,8 +19,21 @@ async function credentialOf(file) {
   throw new Error("this is no operator's file");
 }
 
-/** @param why the reason for asking again @param done is called with the operator who is signed in */
-export function signin(place, why, done) {
+function viaProvider(provider, wrong) {
+  const begin = () => get("/v1/sign-in?begin=browser").then(
+    (offer) => location.assign(offer.authorization),
+    (refusal) => { wrong.textContent = refusal.message; });
+  return el("div", { class: "provider" },
+    button(`Sign in with ${new URL(provider.issuer).hostname}`, "provider", begin, "main"),
+    el("details", {}, el("summary", {}, "In a terminal"), el("code", { class: "joinline mono" }, provider.loginCommand)));
+}
+
+/**
+ * @param why the reason for asking again
+ * @param provider the cluster's identity provider, if it has one
+ * @param done is called with the operator who is signed in
+ */
+export function signin(place, why, provider, done) {
   const file = el("input", { type: "file", id: "file", accept: ".json,application/json" });
   const pasted = el("input", { type: "password", id: "credential", autocomplete: "off", spellcheck: "false", placeholder: "wgfop.…" });
   const wrong = el("p", { role: "alert", class: "refused" }, why);
@@ -28,7 +41,7 @@ export function signin(place, why, done) {
     field("operator.json", file),
     field("or the credential in it", pasted),
     wrong,
-    el("button", { type: "submit", class: "main" }, "Sign in"));
+    el("button", { type: "submit", class: provider ? "" : "main" }, "Sign in"));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     wrong.textContent = "";
@@ -47,8 +60,9 @@ export function signin(place, why, done) {
   });
   place.replaceChildren(el("section", { class: "card signin" },
     el("h1", {}, "Sign in"),
-    el("p", { class: "soft" }, "With an operator’s file: the first manager has one in its data folder, and ",
-      el("span", { class: "mono" }, "fabric operator create"), " makes more."),
+    provider && viaProvider(provider, wrong),
+    el("p", { class: "soft" }, "With an operator’s file: the first manager has one in its data folder. On a phone, scan the code that ",
+      mono("fabric operator login"), " prints."),
     form));
-  pasted.focus();
+  (provider ? place.querySelector("button") : pasted).focus();
 }

@@ -1,11 +1,10 @@
 import { change, list } from "./api.js";
-import { ask, attempt, tell } from "./dialog.js";
-import { button, checkbox, el, field, moment, mono, qr, show, status, table } from "./dom.js";
+import { ask, attempt, present, tell } from "./dialog.js";
+import { button, checkbox, el, field, form, input, items, moment, mono, qr, role, select, show, status, table } from "./dom.js";
 
 export const title = "Tokens";
 
 const LIVES = [["3600", "1 hour"], ["86400", "1 day"], ["604800", "7 days"], ["2592000", "30 days"]];
-const option = ([value, label]) => el("option", { value }, label);
 
 async function copy(text) {
   try {
@@ -17,7 +16,7 @@ async function copy(text) {
 }
 
 /** Shows the token, which can be read this one time only. */
-function reveal(place, created) {
+function reveal(place, created, done = () => place.replaceChildren()) {
   show(place,
     el("p", {}, created.role === "device" ? "Open this on the device" : "Run this on the machine", " that shall join. It is shown here once, and admits ",
       created.uses === 0 ? "any number of nodes" : created.uses === 1 ? "one node" : `${created.uses} nodes`,
@@ -25,28 +24,37 @@ function reveal(place, created) {
     el("code", { class: "joinline mono" }, created.joinCommand),
     qr(created.qr, "The link"),
     button("Copy", "copy", () => copy(created.joinCommand), "main"), " ",
-    button("Done", "done", () => place.replaceChildren()));
+    button("Done", "done", done));
   place.querySelector("button").focus();
+}
+
+/** Asks only what one machine needs, and shows the line to run there. */
+export async function addMachine(context) {
+  const wish = await ask("Add a machine", "You get a line to run there as root, which is good once within an hour.", "Get the line", [
+    field("Role", select("machine-role", [["peer", "peer"], ...(context.isAdmin ? [["mgmt", "manager"]] : [])])),
+    field("Tags, by commas", input("machine-tags"))]);
+  const created = wish && await attempt(
+    () => change("POST", "/v1/tokens", { role: wish["machine-role"], tags: items(wish["machine-tags"]) }), "The token is made");
+  if (created) {
+    present("Add a machine", (place, close) => reveal(place, created, close));
+  }
 }
 
 function creation(context) {
   const result = el("div", { "aria-live": "polite" });
-  const form = el("form", {},
-    field("Role", el("select", { id: "role", name: "role" }, option(["peer", "peer"]), option(["device", "device"]), option(["mgmt", "manager"]))),
-    field("Valid for", el("select", { id: "ttl", name: "ttl" }, ...LIVES.map(option))),
-    field("Uses (0: any number)", el("input", { id: "uses", name: "uses", type: "number", min: "0", max: "1000000", value: "1", required: true })),
-    field("Tags, by commas", el("input", { id: "tags", name: "tags" })),
+  const fields = [
+    field("Role", select("role", [["peer", "peer"], ["device", "device"], ["mgmt", "manager"]])),
+    field("Valid for", select("ttl", LIVES)),
+    field("Uses (0: any number)", input("uses", { type: "number", min: "0", max: "1000000", value: "1", required: true })),
+    field("Tags, by commas", input("tags")),
     checkbox("ephemeral", "Ephemeral nodes"),
-    checkbox("approval", "Needs approval"),
-    el("button", { type: "submit", class: "main" }, "Create token"));
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    const wish = Object.fromEntries(new FormData(form));
+    checkbox("approval", "Needs approval")];
+  return el("section", { class: "card" }, form("Create token", fields, async (wish) => {
     const created = await attempt(() => change("POST", "/v1/tokens", {
       role: wish.role,
       ttlSeconds: Number(wish.ttl),
       uses: Number(wish.uses),
-      tags: wish.tags.split(",").map((tag) => tag.trim()).filter((tag) => tag !== ""),
+      tags: items(wish.tags),
       ephemeral: wish.ephemeral === "on",
       needsApproval: wish.approval === "on",
     }), "The token is made");
@@ -54,8 +62,7 @@ function creation(context) {
       reveal(result, created);
       context.refresh();
     }
-  });
-  return el("section", { class: "card" }, form, result);
+  }), result);
 }
 
 async function revoke(token, context) {
@@ -89,7 +96,7 @@ export function open(place, context) {
         ["Id", "State", "Role", "Used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
           mono(token.id), status(token.state),
-          (token.role === "mgmt" ? "manager" : token.role) + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", needs approval" : ""),
+          role(token) + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", needs approval" : ""),
           `${token.used} of ${token.uses === 0 ? "any number" : token.uses}`,
           moment(token.expires), [...token.tags].join(", "), String(token.nodes.length),
           context.mayAct && token.revoked === undefined

@@ -27,6 +27,11 @@ final class Cells {
         return String.format(Locale.ROOT, left < 9.95 ? "%.1f" : "%.0f", left) + units.charAt(unit);
     }
 
+    /** Returns the role of a node or a token as people say it. */
+    static String role(JsonNode row) {
+        return row.path("role").asString().replace("mgmt", "manager");
+    }
+
     static String joined(JsonNode array) {
         List<String> items = new ArrayList<>();
         array.forEach(item -> items.add(item.asString()));

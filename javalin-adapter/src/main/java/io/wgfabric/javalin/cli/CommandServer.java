@@ -80,6 +80,17 @@ final class CommandServer implements AutoCloseable {
         }
     }
 
+    /** Returns whether a node runs from this folder and takes commands. */
+    static boolean listens(Path folder) {
+        try {
+            SocketChannel.open(UnixDomainSocketAddress.of(folder.resolve(NodeStore.COMMAND_SOCKET)))
+                    .close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private static void daemon(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);

@@ -109,6 +109,20 @@ final class Contexts {
         }
     }
 
+    /**
+     * Returns the file for a person's sign-in, which may take the place of an earlier one.
+     *
+     * @throws IOException if an operator's credential has this name
+     */
+    Path placeOfPerson(String name) throws IOException {
+        Path kept = path(requireName(name));
+        if (Files.exists(kept) && OperatorFile.read(kept).signIn() == null) {
+            throw new IOException("context " + name + " has an operator's credential; choose another name with --as");
+        }
+        AtomicFiles.makeFolder(files);
+        return kept;
+    }
+
     void use(String name) throws IOException {
         var unused = require(name);
         AtomicFiles.write(current, (name + "\n").getBytes(StandardCharsets.UTF_8));

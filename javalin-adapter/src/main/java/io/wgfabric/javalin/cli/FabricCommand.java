@@ -32,11 +32,27 @@ import picocli.CommandLine.UnmatchedArgumentException;
         description =
                 "A WireGuard network that manages itself: replicated managers, join tokens, signed configuration.")
 @Subcommands({
-    ServerCommand.class, TokenCommand.class, NodeCommand.class, PeerCommand.class, DeviceCommand.class,
-            MeshCommand.class, PolicyCommand.class,
-    DnsCommand.class, StatusCommand.class, OperatorCommand.class, KeyCommand.class, TimeCommand.class,
-            AuditCommand.class, BackupCommand.class,
-    RestoreCommand.class, IpamCommand.class, DoctorCommand.class, ContextCommand.class, CompletionCommand.class
+    ServerCommand.class,
+    TokenCommand.class,
+    NodeCommand.class,
+    PeerCommand.class,
+    DeviceCommand.class,
+    MeshCommand.class,
+    PolicyCommand.class,
+    DnsCommand.class,
+    ApplyCommand.class,
+    ApplyCommand.Export.class,
+    StatusCommand.class,
+    OperatorCommand.class,
+    KeyCommand.class,
+    TimeCommand.class,
+    AuditCommand.class,
+    BackupCommand.class,
+    RestoreCommand.class,
+    IpamCommand.class,
+    DoctorCommand.class,
+    ContextCommand.class,
+    CompletionCommand.class
 })
 public final class FabricCommand {
 

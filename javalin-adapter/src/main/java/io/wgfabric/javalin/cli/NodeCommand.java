@@ -469,7 +469,7 @@ final class NodeCommand {
             List<Object> row = new ArrayList<>(List.of(
                     node.path("id").asString(),
                     name(node),
-                    node.path("role").asString(),
+                    Cells.role(node),
                     status(node.path("status").asString()),
                     Cells.joined(node.path("addresses")),
                     HumanTime.relative(node.path("lastSeen").asString(""), now),

@@ -26,10 +26,15 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code fabric operator}: the operators of the fabric. */
 @Command(
         name = "operator",
-        description = "Make, list and revoke credentials of operators.",
+        description = "Make, list and revoke credentials of operators; sign in.",
         footerHeading = "%nExamples:%n",
         footer = "  fabric operator create alice --role operator --out alice.json")
-@Subcommands({OperatorCommand.Create.class, OperatorCommand.ListOperators.class, OperatorCommand.Revoke.class})
+@Subcommands({
+    OperatorCommand.Create.class,
+    OperatorCommand.ListOperators.class,
+    OperatorCommand.Revoke.class,
+    LoginCommand.class
+})
 final class OperatorCommand {
 
     /** Takes {@code viewer}, {@code operator} or {@code admin}. */
@@ -75,24 +80,19 @@ final class OperatorCommand {
             if (out != null && Files.exists(out)) {
                 throw new IOException(out + " exists already; name another file");
             }
-            OperatorCredential credential = OperatorCredential.generate();
-            Bodies.NewOperator body = new Bodies.NewOperator(credential.id(), name, access.text(), credential.hash());
-            OperatorCreated created =
-                    Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), OperatorCreated.class);
-            OperatorFile file =
-                    new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
+            Made made = create(managers, name, access, out);
+            OperatorCreated created = made.operator();
             ObjectNode shown = JsonNodeFactory.instance.objectNode();
             shown.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
             String what = "Operator " + created.name() + " (" + created.id() + ") has access " + created.access();
             if (out == null) {
-                JsonNode contents = Json.mapper().valueToTree(file);
+                JsonNode contents = Json.mapper().valueToTree(made.file());
                 shown.set("file", contents);
                 printer.print(
                         shown,
                         () -> what + ".\nThis is the file for 'fabric context add'; it cannot be shown again:\n\n"
                                 + Json.mapper().writeValueAsString(contents) + "\n");
             } else {
-                write(out, file, created);
                 shown.put("out", out.toString());
                 printer.print(
                         shown,
@@ -101,19 +101,31 @@ final class OperatorCommand {
             }
             return 0;
         }
+    }
 
-        /**
-         * Writes the operator's file. If that fails, it revokes the operator, so that no credential stays valid that
-         * nobody has.
-         */
-        private void write(Path path, OperatorFile file, OperatorCreated created) throws IOException {
-            try {
-                AtomicFiles.write(path, Json.mapper().writeValueAsBytes(file));
-            } catch (IOException e) {
-                var unused = managers.call("DELETE", "/v1/operators/" + created.id(), null);
-                throw e;
+    record Made(OperatorCreated operator, OperatorFile file) {}
+
+    /**
+     * Makes an operator. If his file cannot be written he is revoked, so that no credential stays valid that nobody has.
+     *
+     * @param out null to write no file
+     */
+    static Made create(ClientOptions managers, String name, Access access, @Nullable Path out) throws IOException {
+        OperatorCredential credential = OperatorCredential.generate();
+        Bodies.NewOperator body = new Bodies.NewOperator(credential.id(), name, access.text(), credential.hash());
+        OperatorCreated created =
+                Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), OperatorCreated.class);
+        OperatorFile file =
+                new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
+        try {
+            if (out != null) {
+                AtomicFiles.write(out, Json.mapper().writeValueAsBytes(file));
             }
+        } catch (IOException e) {
+            var unused = managers.call("DELETE", "/v1/operators/" + created.id(), null);
+            throw e;
         }
+        return new Made(created, file);
     }
 
     @Command(

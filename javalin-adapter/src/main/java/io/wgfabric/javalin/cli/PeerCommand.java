@@ -1,5 +1,6 @@
 package io.wgfabric.javalin.cli;
 
+import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.ExitChoice;
 import io.wgfabric.agent.Join;
 import io.wgfabric.agent.Leave;
@@ -147,6 +148,9 @@ final class PeerCommand {
                 description = "WireGuard while keys rotate, UDP; the one after --wireguard-port if left out.")
         private @Nullable Integer sparePort;
 
+        @Mixin
+        private ExitOption exit = new ExitOption();
+
         @Override
         public Integer call() throws IOException, InterruptedException {
             log.apply();
@@ -168,7 +172,9 @@ final class PeerCommand {
             PrintWriter out = place.out();
             out.print(joined(answer));
             out.flush();
-            return agent.serve(store, List.of(), answer.node().ephemeral(), out);
+            return exit.isGiven()
+                    ? 0
+                    : agent.serve(store, List.of(), answer.node().ephemeral(), out);
         }
 
         private String joined(JoinAnswer answer) {
@@ -490,7 +496,7 @@ final class PeerCommand {
             name = "leave",
             description = "Leave the fabric for good: the tunnel goes down and the node's folder is erased.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric peer leave", "  fabric peer leave --yes"})
+            footer = {"  fabric peer leave", "  fabric peer leave --force    when the managers are gone"})
     static final class LeaveMesh implements Callable<Integer> {
         @Mixin
         private Place place = new Place();
@@ -498,15 +504,48 @@ final class PeerCommand {
         @Mixin
         private Confirmation confirmation = new Confirmation();
 
+        @Option(
+                names = "--force",
+                description =
+                        "Ask no manager; the agent must be stopped. The cluster keeps the node until it is removed there.")
+        private boolean force;
+
         @Override
         public Integer call() throws IOException {
             NodeStore store = place.store();
             NodeName left = store.identity().name();
             confirmation.require("Leave the cluster and erase " + store.folder() + "?");
-            Leave.leave(store);
-            place.out().println("Node " + left + " has left.");
+            if (force) {
+                leaveAlone(store);
+            } else {
+                leave(store);
+            }
+            place.out()
+                    .println("Node " + left + " has left"
+                            + (force ? "; where its cluster lives on: fabric node remove " + left : "."));
             place.out().flush();
             return 0;
+        }
+
+        private static void leave(NodeStore store) throws IOException {
+            try {
+                Leave.leave(store);
+            } catch (ControlException e) {
+                if (e.status() != ControlException.UNREACHABLE) {
+                    throw e;
+                }
+                throw new IOException(
+                        e.getMessage() + "; if the managers are gone for good, stop the agent and add --force", e);
+            }
+        }
+
+        private static void leaveAlone(NodeStore store) throws IOException {
+            if (CommandServer.listens(store.folder())) {
+                throw new IOException(
+                        "the agent runs, and would bring the tunnel up again; stop it first: systemctl stop fabric-agent");
+            }
+            Leave.takeDown(store);
+            store.erase();
         }
     }
 }

@@ -3,17 +3,13 @@ package io.wgfabric.javalin.cli;
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.core.codec.Json;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
-import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** {@code fabric policy}: the access policy. */
 @Command(
@@ -45,36 +41,8 @@ final class PolicyCommand {
         }
     }
 
-    /**
-     * Reads a policy from YAML, of which JSON is a part.
-     *
-     * @throws IllegalArgumentException if the file has no valid policy; the message names the place
-     */
     private static AccessPolicy read(Path file) throws IOException {
-        if (Files.size(file) > MAX_BYTES) {
-            throw new IllegalArgumentException(file + " is larger than " + (MAX_BYTES >> 10) + " KiB");
-        }
-        JsonNode tree;
-        try {
-            tree = new YAMLMapper().readTree(Files.readString(file));
-        } catch (JacksonException e) {
-            throw new IllegalArgumentException(file + place(e) + ": " + e.getOriginalMessage(), e);
-        }
-        try {
-            AccessPolicy policy = Json.mapper().treeToValue(tree, AccessPolicy.class);
-            if (policy == null) {
-                throw new IllegalArgumentException(file + " is empty; it needs at least 'rules:'");
-            }
-            return policy;
-        } catch (JacksonException e) {
-            throw new IllegalArgumentException(
-                    file + ": " + e.getPathReference().replaceAll("[\\w.$]+\\[", "[") + " " + e.getOriginalMessage(),
-                    e);
-        }
-    }
-
-    private static String place(JacksonException e) {
-        return e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
+        return Yaml.as(Yaml.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
     }
 
     @Command(

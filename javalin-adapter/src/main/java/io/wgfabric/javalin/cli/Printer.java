@@ -62,7 +62,14 @@ final class Printer {
 
     /** Says a line to people beside the output, which may go into a file. */
     void note(String line) {
-        if (spec != null && isTable()) {
+        if (isTable()) {
+            progress(line);
+        }
+    }
+
+    /** Says a line on standard error that a person has to read, whatever the output is. */
+    void progress(String line) {
+        if (spec != null) {
             spec.commandLine().getErr().println(line);
             spec.commandLine().getErr().flush();
         }

@@ -59,7 +59,7 @@ final class RecoverCommand implements Callable<Integer> {
                 out.println();
                 out.println("Nothing was changed. If those are lost for good, repeat this with --yes.");
                 out.flush();
-                return 1;
+                return 0;
             }
             out.flush();
             Revision revision = recovery.carryOut(user(), reason);
@@ -68,7 +68,7 @@ final class RecoverCommand implements Callable<Integer> {
                     + plan.survivor() + " alone. Start it, and let it grow again:");
             out.println();
             out.println("    fabric server run --data " + folder);
-            out.println("    fabric token create --role mgmt --data " + folder);
+            out.println("    fabric token create --role manager --data " + folder);
             out.flush();
             return 0;
         }

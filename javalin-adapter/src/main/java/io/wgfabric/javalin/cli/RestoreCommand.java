@@ -82,7 +82,7 @@ final class RestoreCommand implements Callable<Integer> {
                 + settings.name() + " alone. Start it, and let it grow again:");
         out.println();
         out.println("    fabric server run --data " + options.data());
-        out.println("    fabric token create --role mgmt --data " + options.data());
+        out.println("    fabric token create --role manager --data " + options.data());
         out.println();
         out.println("Peers find it if it is where a manager was before; else, on each: fabric peer run --manager "
                 + settings.advertise() + ":" + settings.advertisedPort());

@@ -48,6 +48,7 @@ import picocli.CommandLine.Spec;
     ServerCommand.Join.class,
     ServerCommand.Run.class,
     RecoverCommand.class,
+    ServerCommand.Erase.class,
     SealingCommands.Passphrase.class,
     SealingCommands.Rotate.class
 })
@@ -89,6 +90,11 @@ final class ServerCommand {
 
         abstract void announce(FabricServer server, ServerOptions given, PrintWriter out);
 
+        /** Returns whether the process ends as soon as the manager has started. */
+        boolean thenExits() {
+            return false;
+        }
+
         @Override
         public Integer call() throws Exception {
             if (spec == null) {
@@ -100,6 +106,13 @@ final class ServerCommand {
             PrintWriter err = spec.commandLine().getErr();
             FabricServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
+            if (thenExits()) {
+                try (server) {
+                    announce(server, options, out);
+                    out.flush();
+                }
+                return 0;
+            }
             Access.Kept access = new Access.Kept(options.data());
             Runnable endCommands = CommandServer.start(options.data(), command -> lend(access, command));
             Thread stop = new Thread(() -> stop(server, endCommands), "fabric-stop");
@@ -185,6 +198,14 @@ final class ServerCommand {
                         + " if left out, and 'fabric mesh set' changes it.")
         private Topology topology = Topology.MESH;
 
+        @Mixin
+        private ExitOption exit = new ExitOption();
+
+        @Override
+        boolean thenExits() {
+            return exit.isGiven();
+        }
+
         @Override
         FabricServer start(ServerOptions given, Environment environment) throws IOException {
             FabricServer server = FabricServer.init(given.data(), given.settings(), pools.pools(), environment);
@@ -214,7 +235,7 @@ final class ServerCommand {
                 // Without a terminal the output is a log, which others read and keep, so no token is printed.
                 out.println(
                         "Add peers with what 'fabric token create --role peer' prints, and managers, two more of which"
-                                + " let any one fail, with 'fabric token create --role mgmt'.");
+                                + " let any one fail, with 'fabric token create --role manager'.");
             }
             out.println();
             out.println("The admin's credential is " + given.data().resolve("operator.json")
@@ -256,12 +277,20 @@ final class ServerCommand {
                 required = true,
                 paramLabel = "TOKEN",
                 defaultValue = "${env:FABRIC_TOKEN}",
-                description = "What 'fabric token create --role mgmt' printed. In the environment, as FABRIC_TOKEN,"
+                description = "What 'fabric token create --role manager' printed. In the environment, as FABRIC_TOKEN,"
                         + " it stays out of the list of processes.")
         private String token = "";
 
         @Mixin
         private ManagerOption managers = new ManagerOption();
+
+        @Mixin
+        private ExitOption exit = new ExitOption();
+
+        @Override
+        boolean thenExits() {
+            return exit.isGiven();
+        }
 
         @Override
         FabricServer start(ServerOptions given, Environment environment) throws IOException {
@@ -272,6 +301,35 @@ final class ServerCommand {
         void announce(FabricServer server, ServerOptions given, PrintWriter out) {
             out.println("Manager " + server.self().name() + " has joined cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " and has a vote.");
+        }
+    }
+
+    @Command(
+            name = "erase",
+            description =
+                    "Erase the stopped manager of this machine: its tunnel, routing rules, state and keys. The cluster is not told.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric server erase --yes")
+    static final class Erase implements Callable<Integer> {
+        @Mixin
+        private PeerCommand.Place place = new PeerCommand.Place();
+
+        @Option(names = "--yes", description = "Do it; without this nothing is changed.")
+        private boolean yes;
+
+        @Override
+        public Integer call() throws IOException {
+            Path folder = place.store().folder();
+            String name = FabricServer.settings(folder).name();
+            if (!yes) {
+                throw new IOException(
+                        "manager " + name + " may have the last copy of the cluster; back it up, then add --yes");
+            }
+            FabricServer.erase(folder);
+            place.out()
+                    .println("Manager " + name + " is erased; where its cluster lives on: fabric node remove " + name);
+            place.out().flush();
+            return 0;
         }
     }
 

@@ -90,7 +90,7 @@ final class TokenCommand {
                 "  fabric token create --role peer --address 10.120.0.10",
                 "  fabric token create --role peer --uses 20 --needs-approval",
                 "  fabric token create --role peer --not-before 2026-03-01T08:00:00Z",
-                "  fabric token create --role mgmt",
+                "  fabric token create --role manager",
             })
     static final class Create extends Inquiry {
         @Option(
@@ -98,7 +98,7 @@ final class TokenCommand {
                 required = true,
                 paramLabel = "ROLE",
                 converter = RoleParser.class,
-                description = "peer, device or mgmt.")
+                description = "peer, device or manager (also: mgmt).")
         private Role role = Role.PEER;
 
         @Option(
@@ -169,9 +169,7 @@ final class TokenCommand {
         private static String text(JsonNode token) {
             int uses = token.path("uses").asInt();
             boolean early = Instant.parse(token.path("notBefore").asString()).isAfter(Instant.now());
-            String whom = token.path("role").asString().equals("mgmt")
-                    ? "manager"
-                    : token.path("role").asString();
+            String whom = Cells.role(token);
             boolean device = whom.equals("device");
             String join = token.path("joinCommand").asString();
             String number =
@@ -264,7 +262,7 @@ final class TokenCommand {
             int uses = token.path("uses").asInt();
             List<Object> row = new ArrayList<>(List.of(
                     token.path("id").asString(),
-                    token.path("role").asString(),
+                    Cells.role(token),
                     token.path("state").asString(),
                     token.path("used").asInt() + "/" + (uses == 0 ? "unlimited" : uses),
                     HumanTime.relative(token.path("expires").asString(), now),

@@ -21,6 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
@@ -90,7 +91,7 @@ class FabricCommandTest {
     void versionAndHelpAreThere() {
         assertTrue(run("--version").out().startsWith("fabric "));
         assertEquals(0, run("--help").exit());
-        assertTrue(run("token", "create", "--help").out().contains("fabric token create --role mgmt"));
+        assertTrue(run("token", "create", "--help").out().contains("fabric token create --role manager"));
     }
 
     @Test
@@ -170,10 +171,26 @@ class FabricCommandTest {
         Result described = run("server", "recover", "--data", data);
         Result done = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
 
-        assertEquals(1, described.exit());
+        assertEquals(0, described.exit());
         assertTrue(described.out().contains("Nothing was changed."), described.out());
         assertEquals(0, done.exit(), done.err());
         assertTrue(done.out().contains("fabric server run --data " + data), done.out());
+    }
+
+    @Test
+    void managerIsErasedOnlyWithYes_andNotWhileItRuns() throws Exception {
+        Path data = cluster.data("erased");
+        FabricServer manager = cluster.init("erased");
+        assertEquals(
+                1, run("server", "erase", "--data", data.toString(), "--yes").exit());
+        manager.close();
+        assertEquals(1, run("server", "erase", "--data", data.toString()).exit());
+        assertTrue(FabricServer.exists(data));
+
+        assertEquals(
+                0, run("server", "erase", "--data", data.toString(), "--yes").exit());
+
+        assertEquals(List.of(), List.of(Objects.requireNonNull(data.toFile().list())));
     }
 
     @Test

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import com.microsoft.playwright.options.LoadState;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.PairReport;
 import java.nio.file.Files;
@@ -73,7 +72,6 @@ class AccessibilityCheck {
             for (String view : Pages.VIEWS) {
                 Pages.go(page, view);
                 assertThat(page.locator("main table").first()).isVisible();
-                page.waitForLoadState(LoadState.NETWORKIDLE);
                 Browser.findings(page).forEach(finding -> found.add(view + ": " + finding));
             }
             Pages.go(page, "Nodes");

@@ -6,6 +6,7 @@ import com.microsoft.playwright.ConsoleMessage;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.options.ColorScheme;
+import com.microsoft.playwright.options.ReducedMotion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -99,6 +100,7 @@ final class Browser implements AutoCloseable {
                 .setIgnoreHTTPSErrors(true)
                 .setPermissions(List.of("clipboard-read", "clipboard-write"))
                 .setColorScheme(look.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
+                .setReducedMotion(ReducedMotion.REDUCE)
                 .setViewportSize(look.width(), look.height()));
         context.setDefaultTimeout(PATIENCE_MILLIS);
         // The script is in every page from the beginning, since the page's own policy lets none in later.
@@ -109,17 +111,15 @@ final class Browser implements AutoCloseable {
         return page;
     }
 
-    /**
-     * Records errors and warnings, except the 401 for a user who is not signed in, which the browser logs by itself.
-     */
     private void heard(ConsoleMessage message) {
-        boolean wrong = message.type().equals("error") || message.type().equals("warning");
-        boolean refusal = message.text().startsWith("Failed to load resource")
-                && message.text().contains("401")
-                && message.location().contains("/v1/session");
-        if (wrong && !refusal) {
+        if (message.type().equals("error") || message.type().equals("warning")) {
             complaints.add(message.text() + " at " + message.location());
         }
+    }
+
+    /** Forgets the complaints about requests that were meant to be refused. */
+    void forgetRefusals() {
+        complaints.removeIf(complaint -> complaint.contains("status of 401"));
     }
 
     List<String> complaints() {

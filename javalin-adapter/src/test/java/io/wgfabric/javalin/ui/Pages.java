@@ -9,7 +9,20 @@ import java.nio.file.Path;
 
 /** Does what people do at the page, by the texts that they see. */
 final class Pages {
-    static final String[] VIEWS = {"Overview", "Nodes", "Mesh", "Tokens", "Addresses", "Access", "Audit", "Metrics"};
+    static final String[] VIEWS = {
+        "Overview",
+        "Nodes",
+        "Mesh",
+        "Routes",
+        "Names",
+        "Access",
+        "Tokens",
+        "Addresses",
+        "Operators",
+        "Settings",
+        "Audit",
+        "Metrics"
+    };
 
     private Pages() {}
 
@@ -30,13 +43,18 @@ final class Pages {
     static void signIn(Page page, Path file) {
         page.getByLabel("operator.json").setInputFiles(file);
         button(page, "Sign in").click();
-        assertThat(heading(page, "Overview")).isVisible();
+        awaitLoaded(page, "Overview");
     }
 
     static void go(Page page, String view) {
         page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(view).setExact(true))
                 .click();
+        awaitLoaded(page, view);
+    }
+
+    private static void awaitLoaded(Page page, String view) {
         assertThat(heading(page, view)).isVisible();
+        assertThat(page.locator("main[aria-busy]")).hasCount(0);
     }
 
     static Locator heading(Page page, String text) {

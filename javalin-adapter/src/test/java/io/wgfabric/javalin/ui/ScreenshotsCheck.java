@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import com.microsoft.playwright.options.LoadState;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -55,7 +54,7 @@ class ScreenshotsCheck {
     }
 
     private static void take(Page page, String name) throws IOException {
-        page.waitForLoadState(LoadState.NETWORKIDLE);
+        assertThat(page.locator("main[aria-busy]")).hasCount(0);
         assertThat(page.locator("#messages")).isEmpty();
         Path picture = FOLDER.resolve(name + ".png");
         write(ImageIO.read(new ByteArrayInputStream(page.screenshot())), picture);
@@ -157,17 +156,15 @@ class ScreenshotsCheck {
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.token(1));
             }
-            Pages.go(page, "Mesh");
             assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            take(page, "mesh-6");
+            take(page, "overview-6");
+            Pages.go(page, "Mesh");
             page.getByLabel("Pairs of").selectOption("paris-1");
             take(page, "mesh-6-chosen");
             Page dark = Pages.signIn(browser, Browser.Look.DARK, fabric.port(), fabric.admin());
-            Pages.go(dark, "Mesh");
             assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             take(dark, "dark");
             Page phone = Pages.signIn(browser, Browser.Look.PHONE, fabric.port(), fabric.admin());
-            Pages.go(phone, "Mesh");
             assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             take(phone, "phone-mesh");
             Pages.go(phone, "Nodes");
@@ -198,8 +195,10 @@ class ScreenshotsCheck {
             Pages.go(page, "Overview");
             fabric.managers.get(2).close();
             assertThat(Pages.row(page, "m3").first()).containsText("unreachable");
-            assertThat(Pages.row(page, "m3").first()).containsText("offline");
+            assertThat(page.locator(".dot.offline")).hasCount(1);
             take(page, "dead-manager");
+            Pages.go(phone, "Overview");
+            take(phone, "phone-trouble");
             assertEquals(List.of(), browser.complaints());
         }
     }
@@ -219,7 +218,7 @@ class ScreenshotsCheck {
             }
             fabric.nodes.silence("berlin-7");
             Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.admin());
-            assertThat(page.locator("main")).containsText("1 offline");
+            assertThat(page.locator("main")).containsText("berlin-7 went offline");
             take(page, "overview-100");
             Pages.go(page, "Mesh");
             page.waitForCondition(

@@ -11,6 +11,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
+import io.wgfabric.core.wire.Version;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -139,7 +140,18 @@ final class TestNodes implements AutoCloseable {
         Heartbeat.Traffic traffic = new Heartbeat.Traffic(
                 newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
         return new Heartbeat(
-                1, new Revision(1), Revision.ZERO, "0.1.0", BACKEND, live, traffic, null, null, null, null, part);
+                1,
+                new Revision(1),
+                Revision.ZERO,
+                Version.text(),
+                BACKEND,
+                live,
+                traffic,
+                null,
+                null,
+                null,
+                null,
+                part);
     }
 
     @Override

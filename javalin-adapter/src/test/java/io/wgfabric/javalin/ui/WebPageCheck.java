@@ -11,12 +11,13 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import com.microsoft.playwright.options.LoadState;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator;
+import io.wgfabric.core.wire.Replies;
 import io.wgfabric.manager.devices.Camera;
+import io.wgfabric.manager.server.Access;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -109,6 +110,7 @@ class WebPageCheck {
 
         assertThat(page.locator("form [role=alert]")).containsText("credential");
         assertThat(page.getByLabel("or the credential in it")).hasValue("");
+        browser.forgetRefusals();
         assertThat(Pages.heading(page, "Sign in")).isVisible();
     }
 
@@ -197,6 +199,19 @@ class WebPageCheck {
     }
 
     @Test
+    void linkOfTheLoginCommandSignsAPhoneIn() throws Exception {
+        String link = Access.operator(fabric.admin())
+                .call("POST", "/v1/sign-in/links", null, Replies.SignInLink.class)
+                .link();
+        Page phone = browser.page(Browser.Look.PHONE);
+
+        phone.navigate(link);
+
+        assertThat(phone.locator("#who")).containsText("admin (admin)");
+        assertFalse(phone.url().contains("code"), phone.url());
+    }
+
+    @Test
     void deathOfAManagerShowsByItself() throws Exception {
         try (Fixture three = new Fixture(Files.createDirectory(root.resolve("three")), 3)) {
             Page page = Pages.signIn(browser, Browser.Look.LIGHT, three.port(), three.admin());
@@ -205,18 +220,19 @@ class WebPageCheck {
             three.managers.get(2).close();
 
             assertThat(Pages.row(page, "m3").first()).containsText("unreachable");
-            assertThat(page.locator("main")).containsText("Managers that take no part in decisions: m3.");
+            assertThat(page.locator(".trouble li.grave"))
+                    .containsText("m3 is a manager that takes no part in decisions");
+            assertThat(page.locator("#alarm")).hasText("1 thing needs a look");
         }
     }
 
     @Test
     void viewerSeesAllAndNoButtonThatHeHasNoRightTo() throws Exception {
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");
-        Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.operator(Access.VIEWER));
+        Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.operator(Operator.Access.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
         for (String view : Pages.VIEWS) {
             Pages.go(page, view);
-            page.waitForLoadState(LoadState.NETWORKIDLE);
             assertThat(page.locator("main table").first()).isVisible();
             List<String> buttons = page.locator("main button").allInnerTexts();
             assertTrue(

@@ -214,6 +214,20 @@ final class LoneManager implements AutoCloseable {
         return internal.substring(internal.lastIndexOf(' ') + 1);
     }
 
+    /** Returns the code of a new link that signs its operator in. */
+    String linkCode() {
+        try {
+            return operator()
+                    .ask("POST", "/v1/sign-in/links")
+                    .json()
+                    .path("link")
+                    .asString()
+                    .replaceFirst(".*#code=", "");
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     /** Returns a client with the manager's own key. */
     Client manager() {
         return new Client(port(), ownTls, null);

@@ -114,6 +114,7 @@ class RateLimitTest {
                     new RefusalLedger(),
                     new SourceLimit(() -> 0, 1, 1),
                     new Sessions(clock),
+                    new People(embedded.fabric(), clock),
                     clock);
             for (int i = 0; i < Doorkeeper.CHANGES_OF_OPERATOR; i++) {
                 door.spendChange(caller(1, Access.OPERATOR));

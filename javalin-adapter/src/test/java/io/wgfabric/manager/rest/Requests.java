@@ -91,6 +91,7 @@ final class Requests {
                                 ? manager.token(Role.DEVICE, 1).text()
                                 : "")
                 .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
+                .replace("{link}", template.contains("{link}") ? manager.linkCode() : "")
                 .replace("{key2}", LoneManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
                 .replace("{csr}", template.contains("{csr}") ? certificateRequest(identity) : "")

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -158,6 +159,45 @@ class SessionTest {
         assertEquals(401, look(cookie));
         assertEquals(
                 401, ask("POST", "/v1/tokens", TOKEN, with(cookie, OWN_PAGE)).statusCode());
+    }
+
+    private HttpResponse<String> follow(String code) throws IOException, InterruptedException {
+        return ask("POST", "/v1/sign-in", "{\"code\":\"" + code + "\"}", OWN_PAGE);
+    }
+
+    @Test
+    void linkSignsInOnce_andNotLateOrAfterANewerOne() throws Exception {
+        String replaced = manager.linkCode();
+        String code = manager.linkCode();
+        assertEquals(401, follow(replaced).statusCode());
+
+        String cookie = cookie(follow(code));
+        assertEquals(200, look(cookie));
+        assertEquals(401, follow(code).statusCode());
+        assertEquals(
+                403,
+                ask("POST", "/v1/sign-in/links", "", with(cookie, OWN_PAGE)).statusCode());
+
+        String late = manager.linkCode();
+        manager.clock.advance(Sessions.LINK_LIFE);
+        assertEquals(401, follow(late).statusCode());
+    }
+
+    @Test
+    void providerThatDoesNotAnswerLetsNobodyIn_andKeepsNoOperatorOut() throws Exception {
+        String[] person = {"Authorization", "Bearer eyJhbGciOiJSUzI1NiJ9.e30.AAAA"};
+        assertEquals(401, ask("GET", "/v1/nodes", "", person).statusCode());
+        manager.operator()
+                .ask(
+                        "PUT",
+                        "/v1/identity-provider",
+                        Objects.requireNonNull(Requests.body("PUT /v1/identity-provider", manager)));
+
+        assertEquals("provider-failed", slug(ask("GET", "/v1/nodes", "", person)));
+        assertEquals("provider-failed", slug(ask("GET", "/v1/sign-in?begin=browser", "", OWN_PAGE)));
+        HttpResponse<String> unasked = ask("POST", "/v1/sign-in", "{\"code\":\"c\",\"state\":\"s\"}", OWN_PAGE);
+        assertTrue(unasked.body().contains("not begun in this browser"), unasked.body());
+        assertEquals(200, look(cookie(signIn(manager.operator))));
     }
 
     @Test

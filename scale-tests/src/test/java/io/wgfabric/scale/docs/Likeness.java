@@ -31,7 +31,7 @@ final class Likeness {
         different.put(Pattern.compile("\\bfd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::"), "fd::");
         different.put(Pattern.compile("\\b[0-9a-f]{12,}\\b"), "HEX");
         different.put(
-                Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB)\\b ?)+"), "QUANTITY ");
+                Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
         different.put(Pattern.compile("\\b[0-9.]+[KMG]?/[0-9.]+[KMG]?\\b(?!/)"), "TRAFFIC");
         different.put(Pattern.compile("(?i)\\b(revision|number) +[0-9]+"), "$1 N");
         // The leader may have changed while a machine was busy.

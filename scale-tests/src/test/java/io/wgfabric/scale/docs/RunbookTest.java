@@ -5,13 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.scale.docs.Transcript.Entry;
 import io.wgfabric.scale.docs.Walk.Done;
 import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Times;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,24 +23,48 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Does what a document says, from its first command to its last, with real managers and peers, and compares what they
  * print with what it shows. With {@code -Drunbook.write=true} the document gets what was printed.
  */
-@Tag("runbook")
 final class RunbookTest {
     private static final boolean WRITE = Boolean.getBoolean("runbook.write");
 
     /** Machines that lose their power where a section begins, since it is about that. */
     private static final Map<String, List<String>> LOST = Map.of(
-            "Replace a dead manager", List.of("m3"),
-            "Lose the majority", List.of("m1", "m2"),
-            "Restore when no manager is left", List.of("m1", "m3"));
+            "Replace a dead manager",
+            List.of("m3"),
+            "Lose the majority",
+            List.of("m1", "m2"),
+            "Restore when no manager is left",
+            List.of("m1", "m3"),
+            "The first disk",
+            List.of("m1"),
+            "The second disk",
+            List.of("m2"),
+            "The third disk",
+            List.of("m3"),
+            "All disks",
+            List.of("m1", "m2", "m3"));
 
     /** Machines that have another address from where a section begins. */
     private static final Map<String, List<String>> MOVED = Map.of("Move the managers", List.of("m1", "m2", "m3"));
 
     private final Map<Entry, Entry> printed = new HashMap<>();
+    private final Map<String, List<Duration>> times = new LinkedHashMap<>();
 
+    @Tag("runbook")
     @ParameterizedTest
     @ValueSource(strings = {"RUNBOOK.md", "COMPARISON.md"})
     void everyCommandDoesWhatTheDocumentSays(String name) throws IOException {
+        walk(name);
+    }
+
+    @Tag("drills")
+    @Test
+    void everyDiskIsLostInTurn_andThenAll() throws IOException {
+        walk("DRILL.md");
+        times.forEach((section, all) -> System.out.println(section + ": " + all.size() + " commands in "
+                + Times.text(all.stream().reduce(Duration.ZERO, Duration::plus))));
+    }
+
+    private void walk(String name) throws IOException {
         Transcript document = Transcript.read(Path.of("..", "docs", name));
         assertEquals(List.of(), document.strays(), "code that belongs to no command");
         List<String> wrong = new ArrayList<>();
@@ -48,7 +76,9 @@ final class RunbookTest {
                     LOST.getOrDefault(section, List.of()).forEach(walk::crash);
                     MOVED.getOrDefault(section, List.of()).forEach(walk::move);
                 }
+                long began = System.nanoTime();
                 String what = wrong(walk, entry);
+                times.computeIfAbsent(section, key -> new ArrayList<>()).add(Times.since(began));
                 if (!what.isEmpty()) {
                     wrong.add(name + ":" + (entry.line() + 1) + ": " + entry.machine() + "$ " + entry.command() + "\n"
                             + what);

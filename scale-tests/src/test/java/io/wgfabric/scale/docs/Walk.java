@@ -125,10 +125,7 @@ final class Walk implements AutoCloseable {
         } else {
             printed = machine.run(line);
             long deadline = System.nanoTime() + PATIENCE.toNanos();
-            while (ASKS.matcher(command).matches()
-                    && !Likeness.of(entry.output(), printed.lines())
-                    && !UNWRITTEN.contains(entry.output())
-                    && System.nanoTime() < deadline) {
+            while (ASKS.matcher(command).matches() && isUnlike(entry, printed) && System.nanoTime() < deadline) {
                 Await.pass(Duration.ofMillis(500));
                 printed = machine.run(line);
             }
@@ -138,8 +135,14 @@ final class Walk implements AutoCloseable {
                 .collect(Collectors.joining("\n"));
         TOKEN.matcher(text).results().forEach(each -> tokens.put(each.group(1), each.group(2)));
         ID.matcher(text).results().forEach(each -> ids.put(kind(each.group()), each.group()));
-        String shown = TOKEN.matcher(text).replaceAll("$1 join --token TOKEN");
+        String shown = TOKEN.matcher(text).replaceAll("$1 join --token TOKEN").replaceAll("#code=\\S+", "#code=CODE");
         return new Done(command, shown.lines().toList(), printed.status());
+    }
+
+    private static boolean isUnlike(Entry entry, Printed printed) {
+        return UNWRITTEN.contains(entry.output())
+                ? entry.output().isEmpty() && printed.status() != 0
+                : !Likeness.of(entry.output(), printed.lines());
     }
 
     private static String kind(String id) {

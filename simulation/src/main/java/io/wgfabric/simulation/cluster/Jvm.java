@@ -75,7 +75,7 @@ public final class Jvm {
     }
 
     /** Returns the command that takes what a launcher built last: a lab is one build from its start to its end. */
-    static List<String> launcher(String file, List<String> options) {
+    public static List<String> launcher(String file, List<String> options) {
         return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), file);
     }
 

@@ -1,0 +1,204 @@
+package io.wgfabric.javalin.cli;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.Join;
+import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Dns;
+import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Applies the example of docs/APPLY.md, and files that differ from it, to real managers. */
+class ApplyCommandTest {
+    private static final String UNCHANGED = "Nothing is to be changed.\n";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster clusters;
+
+    private String example = "";
+
+    @BeforeEach
+    void prepare() throws IOException {
+        clusters = new TestCluster(root);
+        example = Files.readString(Path.of("../docs/APPLY.md")).split("```(yaml)?\n", -1)[1];
+    }
+
+    @AfterEach
+    void stop() {
+        clusters.close();
+    }
+
+    private FabricServer found(String name) throws IOException {
+        FabricServer manager = clusters.init(name);
+        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == Levels.NEWEST);
+        return manager;
+    }
+
+    private String run(FabricServer manager, int exit, String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--data", clusters.data(manager.settings().name()).toString()));
+        Run run = Run.of(all.toArray(String[]::new));
+        assertEquals(exit, run.exit(), run::toString);
+        return run.out() + run.err();
+    }
+
+    private String file(String text) throws IOException {
+        return Files.writeString(root.resolve("fabric.yaml"), text).toString();
+    }
+
+    private String apply(FabricServer manager, int exit, String text) throws IOException {
+        return run(
+                manager,
+                exit,
+                "apply",
+                file(text),
+                "--secrets",
+                secrets(manager).toString());
+    }
+
+    private Path secrets(FabricServer manager) {
+        return root.resolve("secrets-" + manager.settings().name());
+    }
+
+    private void join(FabricServer manager, String name, String token, String... offered) throws IOException {
+        NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
+        Join.join(store, new Join.Plan(token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
+        NodeClients.of(store)
+                .call(
+                        "PUT",
+                        "/v1/nodes/" + name + "/offered-routes",
+                        new Bodies.Networks(
+                                Stream.of(offered).map(Prefix::parse).toList()),
+                        String.class);
+    }
+
+    /** Applies a file, lets the example's nodes join with the token that it made, and applies it again. */
+    private void build(FabricServer manager, String text) throws IOException {
+        String first = apply(manager, 0, text);
+        assertTrue(first.contains("! node gw-1 has not joined yet\n"), first);
+        String token = Files.readString(secrets(manager)
+                        .resolve(manager.fabric()
+                                        .view()
+                                        .tokens()
+                                        .iterator()
+                                        .next()
+                                        .id() + ".token"))
+                .strip();
+        assertFalse(first.contains(token));
+        join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
+        join(manager, "db-1", token, "192.168.7.0/24");
+        apply(manager, 0, text);
+    }
+
+    @Test
+    void secondTimeChangesNothing_andTheExportMakesTheSameClusterAnew() throws IOException {
+        FabricServer first = found("m1");
+        Revision before = first.fabric().view().revision();
+        assertTrue(run(first, 0, "apply", file(example), "--plan").endsWith("planned; nothing was changed.\n"));
+        assertEquals(before, first.fabric().view().revision());
+
+        build(first, example);
+        Revision after = first.fabric().view().revision();
+        assertEquals(UNCHANGED, apply(first, 0, example));
+        String exported = run(first, 0, "export");
+        assertEquals(UNCHANGED, apply(first, 0, exported));
+        assertEquals(after, first.fabric().view().revision());
+        assertEquals(ClusterFile.read(Path.of(file(example))), ClusterFile.read(Path.of(file(exported))));
+        assertEquals(
+                0,
+                Run.of(
+                                "status",
+                                "--context",
+                                secrets(first).resolve("grafana.json").toString())
+                        .exit());
+
+        FabricServer second = found("other");
+        build(second, exported);
+        assertEquals(exported, run(second, 0, "export"));
+    }
+
+    @Test
+    void sectionIsWhole_andWhatIsLeftOutStays() throws IOException {
+        FabricServer manager = found("m1");
+        build(manager, example);
+        String less = """
+                reservations: {}
+                nodes: {db-1: {routes: [192.168.7.0/24]}, gw-1: {}}
+                dns: {domain: fabric.internal, records: {db: [10.0.0.98]}}
+                tokens: []
+                operators: {admin: admin}
+                policy: none
+                signIn: none
+                """;
+
+        String plan = apply(manager, 0, less);
+
+        assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
+        assertEquals(UNCHANGED, apply(manager, 0, less));
+        FabricView view = manager.fabric().view();
+        Cluster cluster = view.cluster().orElseThrow();
+        assertEquals(
+                List.of("admin"), view.operators().stream().map(Operator::name).toList());
+        assertEquals(Optional.empty(), cluster.accessPolicy());
+        assertEquals(
+                new Dns("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))), cluster.dns());
+        assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null));
+        assertEquals(Topology.HUB, cluster.meshPolicy().topology());
+    }
+
+    @Test
+    void wrongFileGetsOneLine_andChangesNothing() throws IOException {
+        FabricServer manager = found("m1");
+        Revision before = manager.fabric().view().revision();
+        String pool = "pools: [10.9.0.0/16]\n";
+        Map<String, String> mistakes = Map.of(
+                "policy:", "[\"policy\"] has no value",
+                "tokns: []", "tokns",
+                "pools: []", "line 2",
+                "tokens: [{role: peer, ttl: soon}]", "'soon' is not a time",
+                "mesh: {}", "[\"mesh\"]",
+                "operators: {bob: viewer}", "must be an admin",
+                "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "an issuer is a URL");
+        for (Map.Entry<String, String> mistake : mistakes.entrySet()) {
+            String said = apply(manager, 2, pool + mistake.getKey());
+            assertTrue(said.contains(mistake.getValue()) && said.lines().count() == 1, said);
+        }
+        assertTrue(apply(manager, 1, pool + "operators: {bob: admin}").contains("would revoke admin"));
+        assertTrue(apply(manager, 1, pool + "policy: {rules: [], tests: [{from: '*', to: '*', allow: [icmp]}]}")
+                .contains("test 1 fails"));
+        assertTrue(
+                run(manager, 2, "apply", file(pool + "tokens: [{role: peer}]")).contains("--secrets DIR"));
+        assertEquals(before, manager.fabric().view().revision());
+    }
+}
