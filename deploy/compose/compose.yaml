@@ -17,8 +17,6 @@ x-node: &node
 x-manager: &manager
   <<: *node
   image: wireguard-fabric/manager
-  # The image has the check itself. Other nodes wait until the first ones pass it.
-  healthcheck: {interval: 3s}
 
 services:
   m1:
@@ -41,7 +39,7 @@ services:
     environment: {FABRIC_TOKEN_FILE: /run/token/manager}
     volumes: ["m3:/var/lib/fabric", "manager-token:/run/token:ro"]
     networks: {underlay: {ipv4_address: 10.217.0.13}}
-    depends_on: {m2: {condition: service_healthy}}
+    depends_on: {tokens: {condition: service_completed_successfully}}
 
   # Makes new join tokens at each start, with the first manager's own credential from its volume.
   tokens:
@@ -53,7 +51,7 @@ services:
       - "manager-token:/run/manager"
       - "peer-token:/run/peer"
     networks: [underlay]
-    depends_on: {m1: {condition: service_healthy}}
+    depends_on: [m1]
 
   peer:
     <<: *node

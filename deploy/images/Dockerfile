@@ -53,7 +53,7 @@ RUN /build/collect /root-of-image
 
 FROM scratch AS manager
 COPY --from=manager-root /root-of-image /
-ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node
+ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric
 VOLUME /var/lib/fabric
 EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
@@ -62,7 +62,7 @@ ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]
 
 FROM scratch AS agent
 COPY --from=agent-root /root-of-image /
-ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node
+ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FABRIC_USER=fabric
 VOLUME /var/lib/fabric
 EXPOSE 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \

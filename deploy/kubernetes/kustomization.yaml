@@ -10,6 +10,6 @@ resources:
 # them.
 images:
   - name: wireguard-fabric/manager
-    newTag: 0.1.0
+    newTag: 0.2.0
   - name: wireguard-fabric/agent
-    newTag: 0.1.0
+    newTag: 0.2.0

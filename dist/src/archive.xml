@@ -10,6 +10,10 @@
       <source>../fabric</source>
       <fileMode>0755</fileMode>
     </file>
+    <file>
+      <source>../deploy/start</source>
+      <fileMode>0755</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>
@@ -35,8 +39,10 @@
         <include>README.md</include>
         <include>CHANGELOG.md</include>
         <include>docs/**</include>
+        <include>dist/README.md</include>
         <!-- The files that make images are left out, since that needs the sources. -->
         <include>deploy/systemd/**</include>
+        <include>deploy/ansible/**</include>
         <include>deploy/compose/**</include>
         <include>deploy/kubernetes/**</include>
         <include>deploy/prometheus/**</include>

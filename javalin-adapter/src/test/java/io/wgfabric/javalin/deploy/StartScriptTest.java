@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the script that a container runs at its start, {@code deploy/images/start}, with a fake command that prints its
+ * Tests the script that containers and units of systemd run, {@code deploy/start}, with a fake command that prints its
  * arguments.
  */
 @Timeout(60)
 class StartScriptTest {
-    private static final Path START = Path.of("..", "deploy", "images", "start").toAbsolutePath();
+    private static final Path START = Path.of("..", "deploy", "start").toAbsolutePath();
 
     @TempDir
     private Path folder;
@@ -32,8 +32,6 @@ class StartScriptTest {
     void makePrograms() throws IOException {
         Files.createDirectories(folder.resolve("data"));
         program("fabric", "echo \"fabric $* with ${FABRIC_TOKEN-no token}\"");
-        // The script runs as any user but root; as root it would first become that user.
-        program("id", "echo 7443");
     }
 
     private void program(String name, String does) throws IOException {
@@ -96,6 +94,15 @@ class StartScriptTest {
             other.destroyForcibly();
         }
         assertTrue(said().endsWith("fabric server join --name m-1 with the-token"), said());
+    }
+
+    @Test
+    void optionsOfTheFoundingAreForTheFoundingAlone() throws Exception {
+        Map<String, String> options = Map.of("FABRIC_OPTIONS", "--port 7", "FABRIC_INIT_OPTIONS", "--pool6 none");
+        assertEquals("fabric server init --port 7 --pool6 none with no token", said("manager", options));
+
+        Files.writeString(folder.resolve("data").resolve("settings.json"), "{}");
+        assertEquals("fabric server run --port 7 with no token", said("manager", options));
     }
 
     @Test

@@ -29,11 +29,11 @@ class SystemdCheck {
     private static Path unit(String name, String line, String instead) throws IOException {
         String text = Files.readString(Path.of("..", "deploy", "systemd", name));
         assertTrue(text.contains("\n" + line + "\n"), name + " has no line " + line);
-        Path launcher = Path.of("..", "fabric").toRealPath();
+        Path launcher = Path.of("..", "deploy", "start").toRealPath();
         return Files.writeString(
                 Files.createDirectories(FOLDER).resolve(name),
                 text.replace("\n" + line + "\n", "\n" + instead + "\n")
-                        .replace("/usr/bin/fabric", launcher.toString()));
+                        .replace("/usr/share/wgfabric/start", launcher.toString()));
     }
 
     private record Said(int status, String text) {}

@@ -1,0 +1,109 @@
+- name: Add the key of the repository
+  when: wgfabric_repository != ""
+  ansible.builtin.copy:
+    src: "{{ wgfabric_key }}"
+    dest: /etc/apt/keyrings/wgfabric.asc
+    mode: "0644"
+
+- name: Add the repository
+  when: wgfabric_repository != ""
+  ansible.builtin.copy:
+    content: |
+      deb [signed-by=/etc/apt/keyrings/wgfabric.asc] {{ wgfabric_repository }} stable main
+    dest: /etc/apt/sources.list.d/wgfabric.list
+    mode: "0644"
+
+# A new version restarts its node, so the machines take their turns.
+- name: Install the package
+  throttle: 1
+  ansible.builtin.apt:
+    name: "{{ wgfabric_packages }}"
+    install_recommends: false
+    update_cache: true
+
+- name: Write the settings
+  register: wgfabric_settings
+  ansible.builtin.template:
+    src: default.j2
+    dest: /etc/default/{{ wgfabric_unit }}
+    mode: "0644"
+
+- name: Look whether this machine is a node
+  register: wgfabric_node
+  ansible.builtin.stat:
+    path: /var/lib/fabric/{{ 'settings' if wgfabric_is_manager else 'node' }}.json
+    get_checksum: false
+
+- name: Find the nodes that there are
+  ansible.builtin.set_fact:
+    wgfabric_members: >-
+      {{ ansible_play_hosts | map('extract', hostvars) | selectattr('wgfabric_node.stat.exists') | map(attribute='inventory_hostname') }}
+
+# A manager that is not in this play, as with --limit, is taken for one that runs.
+- name: Choose the manager that gives tokens
+  ansible.builtin.set_fact:
+    wgfabric_issuer: >-
+      {{ (wgfabric_managers | select('in', wgfabric_members) + wgfabric_managers | reject('in', ansible_play_hosts)) | first | default('') }}
+
+- name: Refuse to found a second cluster
+  when: wgfabric_issuer == "" and wgfabric_members | length > 0
+  ansible.builtin.fail:
+    msg: "no manager has a cluster, but {{ wgfabric_members | join(', ') }} belong to one; restore its backup first"
+
+- name: Found the cluster
+  when: wgfabric_issuer == "" and inventory_hostname == wgfabric_managers[0]
+  register: wgfabric_founding
+  ansible.builtin.command:
+    argv: >-
+      {{ ['fabric', 'server', 'init', '--then-exit', '--name', wgfabric_name, '--advertise', wgfabric_own_address] + wgfabric_init_options }}
+    creates: /var/lib/fabric/settings.json
+
+- name: Start the unit, which waits for its token if it is new
+  throttle: 1
+  ansible.builtin.systemd:
+    name: "{{ wgfabric_unit }}"
+    enabled: true
+    state: "{{ 'restarted' if wgfabric_settings is changed else 'started' }}"
+
+- name: Join
+  when: not wgfabric_node.stat.exists and wgfabric_founding is skipped
+  block:
+    - name: Ask for a token
+      delegate_to: "{{ wgfabric_issuer or wgfabric_managers[0] }}"
+      no_log: true
+      register: wgfabric_token
+      until: wgfabric_token.rc == 0
+      retries: 30
+      delay: 2
+      changed_when: true
+      ansible.builtin.command:
+        argv: >-
+          {{ ['fabric', 'token', 'create', '-o', 'json', '--ttl', '10m', '--role', 'manager' if wgfabric_is_manager else 'peer']
+             + wgfabric_tags | map('regex_replace', '^', '--tag=') }}
+
+    - name: Make the folder of the token
+      ansible.builtin.file:
+        path: /etc/fabric
+        state: directory
+        mode: "0700"
+
+    - name: Give the unit its token
+      no_log: true
+      ansible.builtin.copy:
+        dest: /etc/fabric/token
+        content: "{{ (wgfabric_token.stdout | from_json).token }}"
+        mode: "0600"
+
+- name: Wait until the node serves
+  register: wgfabric_status
+  until: wgfabric_status.rc == 0 and " is DOWN" not in wgfabric_status.stdout
+  retries: 60
+  delay: 3
+  changed_when: false
+  ansible.builtin.command:
+    argv: "{{ wgfabric_ready }}"
+
+- name: Erase the token
+  ansible.builtin.file:
+    path: /etc/fabric/token
+    state: absent

@@ -1,0 +1,188 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.wire.Version;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Times;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three managers and ten peers go from the package of 0.1.0 to that of this build and back, one at a time, by the
+ * runbook, while each peer pings the next. {@code .ci/packages repository} makes both packages.
+ */
+@Tag("drills")
+final class UpgradeTest {
+    private static final Path PACKAGES = Path.of("../target/packages");
+    private static final String OLD = "0.1.0";
+    private static final Duration PING = Duration.ofMillis(100);
+    private static final Duration DECISION = Duration.ofMillis(200);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path folder;
+
+    @SuppressWarnings("NullAway.Init")
+    private FabricCluster fabric;
+
+    /** Unpacks a package, and returns its command, which has made its archive of classes as after an installation. */
+    private Path unpack(String file, String name) {
+        Shell.require("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), folder.toString());
+        Path command = folder.resolve("usr/share/" + name + "/fabric");
+        assertTrue(Shell.run(Await.LIMIT, Map.of(), List.of(command.toString(), "--version"))
+                .ok());
+        return command;
+    }
+
+    @Test
+    void peersTalkOnWhileAllGoUpAndBack() {
+        Path old = unpack("old/fabric_" + OLD + "_all.deb", "fabric");
+        Path next = unpack("repository/pool/wgfabric_" + Version.text() + "_all.deb", "wgfabric");
+        try (FabricCluster started =
+                FabricCluster.of(3, 10).routed().launcher(old).start()) {
+            fabric = started;
+            fabric.awaitMesh().require();
+            List<FabricNode> managers = fabric.managers();
+            FabricNode first = managers.get(0);
+            measure("one manager up and back", fabric.peers(), () -> {
+                FabricNode tried = managers.get(2);
+                replaceAndAwaitOthers(tried, next);
+                fabric.ask("node", "remove", tried.name());
+                wipe(tried, old);
+                join(tried);
+            });
+
+            Path backup = folder.resolve("before.backup");
+            first.fabric("backup", backup);
+            Path key = folder.resolve("sealing.key");
+            first.require("cp", first.local().data().resolve("sealing.key").toString(), key.toString());
+            int level = fabric.ask("status").path("level").asInt();
+            measure("all up", fabric.peers(), () -> {
+                replaceAndAwaitOthers(first, next);
+                fabric.nodes().stream().skip(1).forEach(node -> replace(node, next));
+                awaitAll(Version.text(), Levels.NEWEST);
+            });
+            // The backup has the old keys of this peer, so it is cut off until it has rotated once more.
+            FabricNode rotated = fabric.peers().get(0);
+            fabric.rotate(rotated);
+            fabric.awaitMesh().require();
+            List<FabricNode> others = fabric.peers().subList(1, fabric.peers().size());
+            Flow cutOff = rotated.echo(others.get(0).v4(), PING);
+            measure("all back, by the backup", others, () -> {
+                fabric.peers().forEach(node -> replace(node, old));
+                restore(managers, old, backup, key);
+                awaitAll(OLD, level);
+            });
+            fabric.awaitMesh().require();
+            System.out.println("the peer that was rotated after the backup: " + cutOff.stop());
+        }
+    }
+
+    private static void begin(FabricNode node, Path command) {
+        stop(node);
+        node.local().install(Jvm.launcher(command.toString(), List.of()));
+        node.resume();
+    }
+
+    private static void replace(FabricNode node, Path command) {
+        begin(node, command);
+        node.awaitUp();
+    }
+
+    /** Managers of 0.1.0 connect by another protocol, so the first new one serves only once there is a second. */
+    private static void replaceAndAwaitOthers(FabricNode manager, Path command) {
+        begin(manager, command);
+        Await.until(
+                manager + " waits for the others",
+                () -> manager.machine().output().contains("waiting for a majority"));
+    }
+
+    private static void stop(FabricNode node) {
+        node.local().process().destroy();
+        node.machine().awaitEnd();
+    }
+
+    private static void wipe(FabricNode manager, Path command) {
+        stop(manager);
+        manager.fabric("server", "erase", "--yes");
+        manager.wipe();
+        manager.local().install(Jvm.launcher(command.toString(), List.of()));
+    }
+
+    private void join(FabricNode manager) {
+        manager.begin(fabric.createToken(Role.MGMT, 1));
+        manager.awaitUp();
+    }
+
+    private void restore(List<FabricNode> managers, Path old, Path backup, Path key) {
+        managers.forEach(manager -> wipe(manager, old));
+        FabricNode first = managers.get(0);
+        first.fabric("restore", backup, "--backup-key", key, "--name", first.name(), "--advertise", first.address());
+        first.restart();
+        managers.stream().skip(1).forEach(this::join);
+    }
+
+    private void awaitAll(String version, int level) {
+        Await.until("all nodes are online with version " + version, () -> {
+            long good = fabric.rest()
+                    .look("/v1/nodes")
+                    .path("items")
+                    .valueStream()
+                    .filter(node -> node.path("status").asString().equals("online")
+                            && node.path("version").asString("").equals(version))
+                    .count();
+            return good == fabric.nodes().size()
+                    && fabric.rest().look("/v1/status").path("level").asInt() == level;
+        });
+    }
+
+    private void measure(String what, List<FabricNode> peers, Runnable change) {
+        Flow pings = IntStream.range(0, peers.size())
+                .mapToObj(at ->
+                        peers.get(at).echo(peers.get((at + 1) % peers.size()).v4(), PING))
+                .reduce(Flow::and)
+                .orElseThrow();
+        AtomicBoolean over = new AtomicBoolean();
+        CompletableFuture<Duration> gap =
+                CompletableFuture.supplyAsync(() -> longestGap(over), task -> new Thread(task).start());
+        long began = System.nanoTime();
+        PingCount count;
+        try {
+            count = pings.during(change);
+        } finally {
+            over.set(true);
+        }
+        System.out.println(what + ": " + Times.text(Times.since(began)) + "; " + count + "; at most "
+                + Times.text(gap.join()) + " without a decision");
+        assertEquals(0, count.lost(), what);
+    }
+
+    /** Asks for one decision after another, and returns the longest time that one took. */
+    private Duration longestGap(AtomicBoolean over) {
+        List<Duration> times = new ArrayList<>();
+        while (!over.get()) {
+            times.add(Times.of(() -> fabric.rest().decide("POST", "/v1/tokens", Map.of("role", "peer"))));
+            Await.pass(DECISION);
+        }
+        return Times.worst(times);
+    }
+}
