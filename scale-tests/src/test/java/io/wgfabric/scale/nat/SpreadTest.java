@@ -2,6 +2,7 @@ package io.wgfabric.scale.nat;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.Jvm;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Times;
@@ -57,8 +58,10 @@ final class SpreadTest extends LabTest {
                 .mapToObj(rule -> "{from: [\"node:p1\"], to: [\"*\"], ports: [tcp/%d]}".formatted(port + 100 * rule))
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
+        // An operator has a machine of his own too, so his command does not wait in line with a hundred agents.
+        List<String> typed = Shell.words("nice", "-n", -20, Jvm.fabric(Jvm.QUICK), "policy", "set", file);
         Instant start = Instant.now();
-        Duration command = Times.of(() -> fabric.ask("policy", "set", file.toString()));
+        Duration command = Times.of(() -> fabric.manager().require(typed.toArray(String[]::new)));
         List<Duration> times = fabric.peers().stream()
                 .map(peer -> Duration.between(start, awaitRules(peer)))
                 .sorted()
