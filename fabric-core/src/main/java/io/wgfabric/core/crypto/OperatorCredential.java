@@ -13,7 +13,9 @@ import java.util.Optional;
  * keeps its hash alone; since the secret is random and long, a plain hash cannot be searched.
  */
 public final class OperatorCredential {
-    private static final String PREFIX = "wgfop.";
+    /** The beginning of every credential. */
+    public static final String PREFIX = "wgfop.";
+
     private static final int SECRET_BYTES = 32;
     private static final int MAX_LENGTH = 128;
 

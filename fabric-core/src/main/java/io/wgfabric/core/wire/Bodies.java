@@ -11,6 +11,7 @@ import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
+import io.wgfabric.core.crypto.OperatorCredential;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -157,6 +158,10 @@ public final class Bodies {
                     || (scopes != null && scopes.stream().anyMatch(Objects::isNull))) {
                 throw new IllegalArgumentException(
                         "an identity provider needs issuer, client and roles, and its scopes are texts");
+            }
+            if (toString().contains(OperatorCredential.PREFIX)) {
+                throw new IllegalArgumentException(
+                        "anybody can read a provider's settings, so no credential belongs there");
             }
             Map<String, Operator.Access> parsed = new TreeMap<>();
             roles.forEach((group, access) -> parsed.put(group, Operator.Access.parse(access)));
