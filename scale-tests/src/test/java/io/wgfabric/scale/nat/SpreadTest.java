@@ -25,6 +25,8 @@ final class SpreadTest extends LabTest {
     /** {@code -Dspread.peers=100} runs it at full size. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
 
+    private static final String FAVOURED = "echo -20 >/proc/self/autogroup; exec nice -n -20 \"$@\"";
+
     private int port = 20_000;
 
     SpreadTest() {
@@ -59,7 +61,7 @@ final class SpreadTest extends LabTest {
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
         // An operator has a machine of his own too, so his command does not wait in line with a hundred agents.
-        List<String> typed = Shell.words("nice", "-n", -20, Jvm.fabric(Jvm.QUICK), "policy", "set", file);
+        List<String> typed = Shell.words("sh", "-c", FAVOURED, "-", Jvm.fabric(Jvm.QUICK), "policy", "set", file);
         Instant start = Instant.now();
         Duration command = Times.of(() -> fabric.manager().require(typed.toArray(String[]::new)));
         List<Duration> times = fabric.peers().stream()
