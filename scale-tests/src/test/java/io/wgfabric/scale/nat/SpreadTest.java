@@ -2,7 +2,6 @@ package io.wgfabric.scale.nat;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Times;
@@ -24,8 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SpreadTest extends LabTest {
     /** {@code -Dspread.peers=100} runs it at full size. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
-
-    private static final String FAVOURED = "echo -20 >/proc/self/autogroup; exec nice -n -20 \"$@\"";
 
     private int port = 20_000;
 
@@ -60,10 +57,8 @@ final class SpreadTest extends LabTest {
                 .mapToObj(rule -> "{from: [\"node:p1\"], to: [\"*\"], ports: [tcp/%d]}".formatted(port + 100 * rule))
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
-        // An operator has a machine of his own too, so his command does not wait in line with a hundred agents.
-        List<String> typed = Shell.words("sh", "-c", FAVOURED, "-", Jvm.fabric(Jvm.QUICK), "policy", "set", file);
         Instant start = Instant.now();
-        Duration command = Times.of(() -> fabric.manager().require(typed.toArray(String[]::new)));
+        Duration command = Times.of(() -> fabric.ask("policy", "set", file.toString()));
         List<Duration> times = fabric.peers().stream()
                 .map(peer -> Duration.between(start, awaitRules(peer)))
                 .sorted()

@@ -111,11 +111,8 @@ public final class LabHost extends LocalMachine {
     public void favour(int machines) {
         long steps = Math.round(Math.log(machines) / Math.log(1.25));
         for (ProcessHandle each : processes()) {
-            // A thread may end meanwhile. Where Linux shares by sessions (sched(7), autogroup), their niceness counts.
-            sh(
-                    "renice --priority $1 -p $(ls /proc/$2/task) || :; echo $1 >/proc/$2/autogroup || :",
-                    -steps,
-                    each.pid());
+            // A thread may end meanwhile.
+            sh("renice --priority $1 -p $(ls /proc/$2/task) || :", -steps, each.pid());
         }
     }
 
