@@ -12,7 +12,6 @@ import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Packages;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Trees;
-import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.Links;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,9 +80,7 @@ final class Campaign implements AutoCloseable {
                 .java(Shell.words(Jvm.QUICK, snapshots))
                 .open());
         for (int i = 0; i < machines; i++) {
-            LabHost host = cluster.fabric.prepare(Role.MGMT).host();
-            Links.shrinkBuffers(host);
-            Clocks.give(host);
+            Links.shrinkBuffers(cluster.fabric.prepare(Role.MGMT).host());
         }
         outages = new WriteGaps(() -> faults.get());
         workload = new Workload(cluster, ledger, outages, seed, planned, pause);

@@ -50,6 +50,7 @@ final class Suites {
         try (Campaign campaign = new Campaign("chaos-" + managers, machines, seed, length, pause(length), SUMMARIES)) {
             Nemesis nemesis = new Nemesis(campaign.cluster, campaign.ledger, length, seed);
             List<FabricNode> hosts = campaign.cluster.free();
+            hosts.forEach(host -> Clocks.give(host.host()));
             campaign.start(managers, hosts, 2, nemesis::active);
             campaign.outages.restart();
             nemesis.start(campaign.outages);

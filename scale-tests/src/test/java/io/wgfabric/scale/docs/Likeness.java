@@ -34,6 +34,8 @@ final class Likeness {
                 Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
         different.put(Pattern.compile("\\b[0-9.]+[KMG]?/[0-9.]+[KMG]?\\b(?!/)"), "TRAFFIC");
         different.put(Pattern.compile("(?i)\\b(revision|number) +[0-9]+"), "$1 N");
+        // A link leads to the manager that was asked.
+        different.put(Pattern.compile("https://\\S+/ui/"), "PAGE");
         // The leader may have changed while a machine was busy.
         different.put(Pattern.compile("^Leader +\\S+"), "Leader M");
         different.put(Pattern.compile("\\b(leader|follower)\\b"), "MANAGER");
