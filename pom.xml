@@ -571,7 +571,7 @@
   </build>
 
   <profiles>
-    <!-- A build without tests makes the programs for a user, and takes half the time without Error Prone. -->
+    <!-- A build without tests makes the programs for a user, who need not wait for Error Prone. -->
     <profile>
       <id>lint</id>
       <activation>
