@@ -66,7 +66,7 @@ final class Likeness {
                 text = each.getKey().matcher(text).replaceAll(each.getValue());
             }
             if (!text.isBlank()) {
-                normal.add(Arrays.stream(text.strip().split("[ ,]+|\\.(?: |$)"))
+                normal.add(Arrays.stream(text.strip().split("[ ,;()]+|[.:](?: |$)"))
                         .sorted()
                         .collect(Collectors.joining(" ")));
             }

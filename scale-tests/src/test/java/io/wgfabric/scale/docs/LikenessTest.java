@@ -25,12 +25,14 @@ final class LikenessTest {
         assertTrue(Likeness.of(
                 List.of("Node n-8e2iuj5tsu2or has fd7a:a34b:3bd5::4 until 2026-12-18T15:25:17Z"),
                 List.of("Node n-0ph564uv44d9m has fd06:fe67:9112::4 until 2027-01-01T00:00:00.123Z")));
+        assertTrue(Likeness.of(List.of("(unreachable: m1, m2); wait"), List.of("(unreachable: m2, m1); wait")));
     }
 
     @Test
     void anythingElseIsNot() {
         assertFalse(Likeness.of(SHOWN, SHOWN.subList(0, 3)));
         assertFalse(Likeness.of(SHOWN.subList(0, 3), SHOWN));
+        assertFalse(Likeness.of(List.of("(unreachable: m1, m2)"), List.of("(unreachable: m1, m3)")));
         assertFalse(Likeness.of(List.of("m1 online"), List.of("m1 offline")));
         assertFalse(Likeness.of(List.of("web-1 has 100.64.0.4"), List.of("web-1 has 100.64.0.5")));
     }
