@@ -3,7 +3,6 @@ package io.wgfabric.simulation;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.Join;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.Preload;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.Change;
@@ -14,6 +13,7 @@ import io.wgfabric.agent.wireguard.Ways;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
+import io.wgfabric.javalin.cli.Start;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -49,7 +49,7 @@ final class AgentRehearsal {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Path folder = Path.of(arguments[0]);
         Rehearsal.command("peer", "join", "--token", "none", "--data", folder.toString());
-        new Preload(true).start();
+        var unusedStatus = Start.run("peer", "join", "--token", "none", "--data", folder.toString());
         String token = Objects.requireNonNull(System.getenv(TOKEN), TOKEN);
         NodeStore store = join(folder.resolve("p1"), token);
         Heard heard = new Heard();

@@ -12,7 +12,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes contexts of TLS 1.3 (RFC 8446). */
 public final class Tls {
+    /** The system property with the curves that TLS uses to agree on keys. */
+    private static final String GROUPS = "jdk.tls.namedGroups";
+
     private Tls() {}
+
+    /**
+     * Has this whole process agree on keys by P-256 alone, unless its user has chosen. Every TLS implementation has that
+     * curve (RFC 8446 section 9.1); with more of them a client makes a second key for each connection. This must be
+     * called before TLS is used, and only by programs: a library leaves the choice to its application.
+     */
+    public static void useOneCurve() {
+        if (System.getProperty(GROUPS) == null) {
+            System.setProperty(GROUPS, "secp256r1");
+        }
+    }
 
     /**
      * Makes a context that shows this node's certificate.

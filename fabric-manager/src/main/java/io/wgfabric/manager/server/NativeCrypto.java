@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import io.wgfabric.core.crypto.Tls;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.Provider;
@@ -14,12 +15,6 @@ import java.util.ServiceLoader;
 public final class NativeCrypto {
     private static final Logger LOGGER = System.getLogger(NativeCrypto.class.getName());
     private static final String PROVIDER = "com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider";
-
-    /** The system property with the curves that TLS uses to agree on keys. */
-    private static final String GROUPS = "jdk.tls.namedGroups";
-
-    /** The curve that the provider is fast at; every TLS implementation must have it (RFC 8446 section 9.1). */
-    private static final String P256 = "secp256r1";
 
     private NativeCrypto() {}
 
@@ -36,9 +31,8 @@ public final class NativeCrypto {
                 if (provider.getClass().getName().equals(PROVIDER)
                         && provider.getService("Signature", "SHA256withECDSA") != null) {
                     Security.insertProviderAt(provider, 1);
-                    if (System.getProperty(GROUPS) == null) {
-                        System.setProperty(GROUPS, P256);
-                    }
+                    // The provider is fast at that curve.
+                    Tls.useOneCurve();
                     return true;
                 }
             }

@@ -24,6 +24,11 @@ final class AgentOptions {
                     + " what ends in .prom (env FABRIC_METRICS_FILE); none if left out.")
     private @Nullable Path metrics;
 
+    void read(PlainLine line) {
+        metrics =
+                line.take("--metrics-file", "FABRIC_METRICS_FILE").map(Path::of).orElse(null);
+    }
+
     /**
      * Runs the agent until it is told to stop or its node is removed.
      *

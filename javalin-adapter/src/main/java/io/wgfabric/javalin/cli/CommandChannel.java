@@ -48,9 +48,16 @@ final class CommandChannel implements AutoCloseable {
         this.socket = socket;
     }
 
-    /** Names this build by its jars, whose names have its version. A node that still runs another one would print what the command that was typed does not. */
+    /**
+     * Names this build by the path of this class's jar, which has its version. A node that still runs another one would
+     * print what the command that was typed does not.
+     */
     static String build() {
-        return Integer.toHexString(System.getProperty("java.class.path").hashCode());
+        return CommandChannel.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .getPath();
     }
 
     @SuppressWarnings("EnumOrdinal") // both ends are one build

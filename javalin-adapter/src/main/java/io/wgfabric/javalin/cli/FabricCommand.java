@@ -2,6 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.RequestId;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -120,7 +121,7 @@ public final class FabricCommand {
 
         @Override
         public int handleExecutionException(Exception e, CommandLine command, ParseResult parsed) {
-            return failed(e, command, verbose);
+            return failed(e, command.getErr(), command.getCommandSpec().qualifiedName(), verbose);
         }
     }
 
@@ -134,11 +135,11 @@ public final class FabricCommand {
         return CommandLine.ExitCode.USAGE;
     }
 
-    private static int failed(Exception e, CommandLine command, boolean verbose) {
-        PrintWriter err = command.getErr();
+    /** Says why a command failed, and returns its exit status. */
+    static int failed(Exception e, PrintWriter err, String command, boolean verbose) {
         // A malformed value, such as a name or a port, is wrong usage like an unknown option.
         boolean misused = OneLine.unwrap(e) instanceof IllegalArgumentException;
-        String help = misused ? "; see '" + command.getCommandSpec().qualifiedName() + " --help'" : "";
+        String help = misused ? "; see '" + command + " --help'" : "";
         RequestId request = OneLine.unwrap(e) instanceof ControlException refused ? refused.request() : null;
         Logs.say(err, Level.SEVERE, PREFIX, OneLine.of(e) + help, request);
         if (verbose) {
@@ -147,15 +148,17 @@ public final class FabricCommand {
         return misused ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
     }
 
+    /** Returns a writer of UTF-8: without a locale Java would print question marks for the blocks of a QR code. */
+    static PrintWriter writer(PrintStream stream) {
+        return new PrintWriter(stream, true, StandardCharsets.UTF_8);
+    }
+
     /** Runs a command as all that this process does, and returns its exit status. */
     static int run(String[] arguments) {
         // Picocli would search all jars for Groovy, and load the classes of all types that it can read.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", "java.(sql|time).[^DI].*");
-        // Without a locale Java would print question marks for the blocks of a QR code.
-        int status = commandLine(arguments)
-                .setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8))
-                .execute(arguments);
+        int status = commandLine(arguments).setOut(writer(System.out)).execute(arguments);
         // Before Java ends it waits 0.3 s for a thread in native code, and the HTTP client of Java 17 cannot be closed.
         // A node's own clients stay, since it may say good-bye on its way out.
         if (!Start.isNode(arguments)) {

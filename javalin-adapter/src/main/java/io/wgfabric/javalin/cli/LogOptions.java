@@ -25,6 +25,11 @@ final class LogOptions {
             description = "A line of text, or a JSON object a line (env FABRIC_LOG_FORMAT); text if left out.")
     private LogFormat format = LogFormat.TEXT;
 
+    void read(PlainLine line) {
+        format = LogFormat.valueOf(
+                line.take("--log-format", "FABRIC_LOG_FORMAT").orElse("text").toUpperCase(Locale.ROOT));
+    }
+
     /** Applies the options to all records from now on. */
     void apply() {
         if (format == LogFormat.JSON) {

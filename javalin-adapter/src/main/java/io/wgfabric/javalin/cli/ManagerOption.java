@@ -17,6 +17,13 @@ final class ManagerOption {
                     + " FABRIC_MANAGER, with commas between several). It must prove to be of the cluster all the same.")
     private @Nullable List<String> managers;
 
+    @SuppressWarnings("StringSplitter") // as picocli splits: a comma at the end names nobody
+    void read(PlainLine line) {
+        managers = line.take("--manager", "FABRIC_MANAGER")
+                .map(text -> List.of(text.split(",")))
+                .orElse(null);
+    }
+
     List<HostPort> places() {
         return managers == null
                 ? List.of()

@@ -2,7 +2,6 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.ExitChoice;
-import io.wgfabric.agent.Join;
 import io.wgfabric.agent.Leave;
 import io.wgfabric.agent.LocalStatus;
 import io.wgfabric.agent.NodeClients;
@@ -10,9 +9,7 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.Bodies;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.manager.server.Access;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,7 +25,6 @@ import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -46,8 +42,8 @@ import picocli.CommandLine.Spec;
             "  fabric peer status",
         })
 @Subcommands({
-    PeerCommand.JoinMesh.class,
-    PeerCommand.Run.class,
+    AgentCommand.JoinMesh.class,
+    AgentCommand.Run.class,
     PeerCommand.Status.class,
     PeerCommand.Rotate.class,
     PeerCommand.Offer.class,
@@ -72,152 +68,25 @@ final class PeerCommand {
             return new NodeStore(ClientOptions.dataFolder(data));
         }
 
+        void read(PlainLine line) {
+            data = line.take("--data").map(Path::of).orElse(null);
+        }
+
         PrintWriter out() {
-            return terminal().getOut();
+            return spec == null
+                    ? FabricCommand.writer(System.out)
+                    : spec.commandLine().getOut();
+        }
+
+        PrintWriter err() {
+            return spec == null
+                    ? FabricCommand.writer(System.err)
+                    : spec.commandLine().getErr();
         }
 
         /** Prints what a long command waits for. */
         void progress(String line) {
-            Logs.say(terminal().getErr(), Level.INFO, "", line, null);
-        }
-
-        private CommandLine terminal() {
-            if (spec == null) {
-                throw new IllegalStateException("picocli fills this in");
-            }
-            return spec.commandLine();
-        }
-    }
-
-    @Command(
-            name = "join",
-            description = "Join with a token, bring the tunnel up, and keep it as the managers want it.",
-            footerHeading = "%nExamples:%n",
-            footer = {
-                "  fabric peer join --token TOKEN",
-                "  fabric peer join --token TOKEN --name web-1 --interface wg7",
-            })
-    static final class JoinMesh implements Callable<Integer> {
-        @Mixin
-        private Place place = new Place();
-
-        @Mixin
-        private LogOptions log = new LogOptions();
-
-        @Mixin
-        private AgentOptions agent = new AgentOptions();
-
-        @Mixin
-        private ManagerOption managers = new ManagerOption();
-
-        @Option(
-                names = "--token",
-                required = true,
-                paramLabel = "TOKEN",
-                defaultValue = "${env:FABRIC_TOKEN}",
-                description = "What 'fabric token create --role peer' printed. In the environment, as FABRIC_TOKEN,"
-                        + " it stays out of the list of processes.")
-        private String token = "";
-
-        @Option(names = "--name", paramLabel = "NAME", description = "The node's name; the host's if left out.")
-        private @Nullable String name;
-
-        @Option(
-                names = "--interface",
-                paramLabel = "NAME",
-                defaultValue = "wgf0",
-                description = "The WireGuard interface; ${DEFAULT-VALUE} if left out.")
-        private String interfaceName = "wgf0";
-
-        @Option(
-                names = "--advertise",
-                paramLabel = "HOST",
-                description = "Where other nodes reach this one; its own addresses if left out.")
-        private @Nullable String advertise;
-
-        @Option(
-                names = "--wireguard-port",
-                paramLabel = "PORT",
-                defaultValue = "51820",
-                description = "WireGuard, UDP; ${DEFAULT-VALUE} if left out.")
-        private int wireguardPort = 51_820;
-
-        @Option(
-                names = "--spare-port",
-                paramLabel = "PORT",
-                description = "WireGuard while keys rotate, UDP; the one after --wireguard-port if left out.")
-        private @Nullable Integer sparePort;
-
-        @Mixin
-        private ExitOption exit = new ExitOption();
-
-        @Override
-        public Integer call() throws IOException, InterruptedException {
-            log.apply();
-            NodeStore store = place.store();
-            int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            JoinAnswer answer = Join.join(
-                    store,
-                    new Join.Plan(
-                            token,
-                            Role.PEER,
-                            new NodeName(name == null ? HostName.asNodeName("peer") : name),
-                            interfaceName,
-                            wireguardPort,
-                            sparePort == null ? nextPort : sparePort,
-                            advertise,
-                            null,
-                            managers.texts()),
-                    place::progress);
-            PrintWriter out = place.out();
-            out.print(joined(answer));
-            out.flush();
-            return exit.isGiven()
-                    ? 0
-                    : agent.serve(store, List.of(), answer.node().ephemeral(), out);
-        }
-
-        private String joined(JoinAnswer answer) {
-            String name = answer.node().name().text();
-            return "Joined cluster " + answer.cluster() + " as " + name + " with "
-                    + answer.node().addresses().stream().map(Address::toString).collect(Collectors.joining(" and "))
-                    + " on " + interfaceName + ".\n"
-                    + (answer.node().isPending()
-                            ? "It waits for approval, and goes on by itself then; an operator runs: fabric node approve "
-                                    + name + "\n"
-                            : "");
-        }
-    }
-
-    @Command(
-            name = "run",
-            description = "Start the agent of this machine again; the tunnel comes up without any manager.",
-            footerHeading = "%nExamples:%n",
-            footer = {
-                "  fabric peer run --data /srv/fabric",
-                "  fabric peer run --manager m9.example.net   when those that it knows are gone",
-            })
-    static final class Run implements Callable<Integer> {
-        @Mixin
-        private Place place = new Place();
-
-        @Mixin
-        private LogOptions log = new LogOptions();
-
-        @Mixin
-        private AgentOptions agent = new AgentOptions();
-
-        @Mixin
-        private ManagerOption managers = new ManagerOption();
-
-        @Override
-        public Integer call() throws IOException, InterruptedException {
-            log.apply();
-            NodeStore store = place.store();
-            NodeStore.Identity identity = store.identity();
-            place.out().println("Node " + identity.name() + " starts again on " + identity.interfaceName() + ".");
-            place.out().flush();
-            return agent.serve(store, managers.texts(), false, place.out());
+            Logs.say(err(), Level.INFO, "", line, null);
         }
     }
 

@@ -2,6 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.Preload;
+import io.wgfabric.core.crypto.Tls;
 import io.wgfabric.core.wire.Version;
 import io.wgfabric.javalin.cli.CommandChannel.Frame;
 import io.wgfabric.javalin.cli.CommandChannel.Kind;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,13 +37,26 @@ public final class Start {
     public static void main(String[] arguments) {
         if (arguments.length == 1 && (arguments[0].equals("--version") || arguments[0].equals("-V"))) {
             print(System.out, version() + "\n");
-            return;
+        } else {
+            System.exit(run(arguments));
         }
-        if (isNode(arguments) && arguments[0].equals("peer")) {
-            new Preload(arguments[1].equals("join")).start();
-        }
-        int status = isNode(arguments) ? NOT_TAKEN : delegate(List.of(arguments));
-        System.exit(status == NOT_TAKEN ? FabricCommand.run(arguments) : status);
+    }
+
+    /** Runs a command as all that this process does, and returns its exit status. */
+    public static int run(String... arguments) {
+        int status = !isNode(arguments)
+                ? delegate(List.of(arguments))
+                : arguments[0].equals("peer") ? runAgent(arguments) : NOT_TAKEN;
+        return status == NOT_TAKEN ? FabricCommand.run(arguments) : status;
+    }
+
+    /** Returns the exit status of an agent, or {@link #NOT_TAKEN} if its line is one for picocli. */
+    private static int runAgent(String[] arguments) {
+        Tls.useOneCurve();
+        new Preload(arguments[1].equals("join")).start();
+        Optional<AgentCommand> command =
+                AgentCommand.of(List.of(arguments).subList(1, arguments.length), System.getenv());
+        return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_TAKEN;
     }
 
     /** Whether a command line runs a manager or an agent. */
