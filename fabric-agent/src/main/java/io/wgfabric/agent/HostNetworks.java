@@ -151,11 +151,9 @@ public final class HostNetworks {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(other.toInetAddress(), DISCARD));
             InetAddress local = socket.getLocalAddress();
-            NetworkInterface link = NetworkInterface.getByInetAddress(local);
-            boolean strays = link != null
-                    && !local.isAnyLocalAddress()
-                    && !Address.of(local).equals(own);
-            return strays ? Optional.of(link.getName()) : Optional.empty();
+            boolean strays = !local.isAnyLocalAddress() && !Address.of(local).equals(own);
+            return Optional.ofNullable(strays ? NetworkInterface.getByInetAddress(local) : null)
+                    .map(NetworkInterface::getName);
         } catch (IOException | UncheckedIOException e) {
             return Optional.empty();
         }

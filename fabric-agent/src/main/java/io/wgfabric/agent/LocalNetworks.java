@@ -10,6 +10,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -24,11 +25,15 @@ final class LocalNetworks {
     private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6/conf");
 
+    /** The number of nodes for which the kernel is asked at once where their packets go. */
+    private static final int AT_ONCE = 4;
+
     private final @Nullable String interfaceName;
     private volatile Set<Prefix> attached = Set.of();
     private volatile Set<Prefix> lines = Set.of();
     private boolean toldOfIpv6;
     private String strays = "";
+    private int turn;
     private List<HostNetworks.Overlap> overlaps = List.of();
 
     /**
@@ -39,9 +44,18 @@ final class LocalNetworks {
         this.interfaceName = interfaceName;
     }
 
-    /** Logs once if packets to other nodes do not go into the fabric. */
+    /** Logs once if packets to other nodes do not go into the fabric. A few nodes have their turn in each call. */
     void lookForStrays(Netmap netmap, NodeId self) {
-        String now = isHere() ? HostNetworks.strays(netmap, self).orElse("") : "";
+        List<Netmap.Member> all = netmap.agents();
+        Set<NodeId> asked = new HashSet<>(Set.of(self));
+        turn += strays.isEmpty() ? AT_ONCE : 0;
+        for (int i = 0; i < Math.min(AT_ONCE, all.size()); i++) {
+            asked.add(all.get(Math.floorMod(turn + i, all.size())).id());
+        }
+        String now = isHere()
+                ? HostNetworks.strays(netmap.only(member -> asked.contains(member.id())), self)
+                        .orElse("")
+                : "";
         if (!now.isEmpty() && !now.equals(strays)) {
             LOGGER.log(Level.WARNING, now);
         }

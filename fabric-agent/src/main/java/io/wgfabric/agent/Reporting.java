@@ -74,6 +74,9 @@ final class Reporting {
     /** The time without an answer of any manager after which that is logged. */
     private static final Duration ALONE = Duration.ofSeconds(30);
 
+    /** One heartbeat in this many looks at this machine's networks although nothing has told of a change. */
+    private static final int SOMETIMES = 3;
+
     /** One heartbeat in this many checks where packets leave, and asks by STUN if no manager's WireGuard sees the node. */
     private static final int RARELY = 12;
 
@@ -118,6 +121,9 @@ final class Reporting {
     private boolean ofPairs = true;
 
     private @Nullable Reminder reminder;
+
+    /** The addresses of this machine; null while they have to be looked up, and on a manager. */
+    private @Nullable List<Address> own;
 
     /** The duty that the last answer of a manager named. */
     private HeartbeatAnswer.@Nullable Duty duty;
@@ -192,6 +198,7 @@ final class Reporting {
      */
     void moved() {
         talking.execute(() -> {
+            own = null;
             client.reconnect();
             hearing.reopen();
             heartbeat();
@@ -246,7 +253,8 @@ final class Reporting {
         }
         try {
             Netmap current = hearing.netmap();
-            if (current != null) {
+            if (current != null && (own == null || beats % SOMETIMES == 0)) {
+                own = null;
                 networks.look(current.pools());
             }
             if (current != null && beats % RARELY == 0) {
@@ -262,7 +270,7 @@ final class Reporting {
             }
             askForKeys();
             Heartbeat heartbeat = beat();
-            if (beats % SECOND_OPINION == 0) {
+            if (beats % SECOND_OPINION == SECOND_OPINION - 1) {
                 client.tellAnother(beats / TURN, "/v1/heartbeat", heartbeat, ANSWER);
             }
             beats++;
@@ -332,7 +340,8 @@ final class Reporting {
         if (self == null || identity.role() != Role.PEER) {
             return;
         }
-        List<Address> own = Reach.addresses(identity.advertise(), client.managers());
+        List<Address> own = this.own == null ? Reach.addresses(identity.advertise(), client.managers()) : this.own;
+        this.own = own;
         whereabouts.retain(client.managers());
         if (!sighted && beats % RARELY == 0) {
             askStun(client.managers().get(0));

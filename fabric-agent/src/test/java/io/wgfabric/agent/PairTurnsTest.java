@@ -1,10 +1,12 @@
 package io.wgfabric.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,22 +23,34 @@ class PairTurnsTest {
     }
 
     @Test
-    void fewPairsAreToldOfEachTime() {
+    void fewPairsAreToldAtOnce_andThenOnlyThoseThatChangeOrHaveTheirTurn() {
         PairTurns turns = new PairTurns();
-        assertEquals(pairs(Heartbeat.MAX_PAIRS), turns.next(pairs(Heartbeat.MAX_PAIRS)));
-        assertEquals(pairs(2), turns.next(pairs(2)));
+        List<PairReport> all = new ArrayList<>(pairs(Heartbeat.MAX_PAIRS));
+        assertEquals(all, turns.next(all));
+
+        all.set(20, PairReport.direct(NodeId.of(20), 25L));
+        assertEquals(all.subList(8, 16), turns.next(all), "a handshake that grows older is no news");
+
+        all.set(1, PairReport.relayed(NodeId.of(1), NodeId.of(2)));
+        all.set(5, PairReport.direct(NodeId.of(5), 0L));
+        all.set(6, PairReport.direct(NodeId.of(6), null));
+        List<PairReport> expected = new ArrayList<>(all.subList(16, 24));
+        expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
+        assertEquals(expected, turns.next(all));
+        assertEquals(all.subList(24, 32), turns.next(all));
         assertEquals(List.of(), turns.next(List.of()));
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {33, 63, 64, 65, 999})
-    void eachPairHasItsTurnAfterAsFewHeartbeatsAsCanBe(int count) {
+    @ValueSource(ints = {1, 33, 63, 64, 65, 128, 129, 999})
+    void newPairsAreToldAfterAsFewHeartbeatsAsCanBe_andAllAgainInEachRound(int count) {
         PairTurns turns = new PairTurns();
-        for (int round = 0; round < 3; round++) {
+        int fewest = (count + Heartbeat.MAX_PAIRS - 1) / Heartbeat.MAX_PAIRS;
+        for (int beats : List.of(fewest, Math.max(fewest, PairTurns.ROUND), Math.max(fewest, PairTurns.ROUND))) {
             Set<PairReport> told = new HashSet<>();
-            for (int beat = 0; beat * Heartbeat.MAX_PAIRS < count; beat++) {
+            for (int beat = 0; beat < beats; beat++) {
                 List<PairReport> part = turns.next(pairs(count));
-                assertEquals(Heartbeat.MAX_PAIRS, new HashSet<>(part).size());
+                assertTrue(part.size() <= Heartbeat.MAX_PAIRS);
                 told.addAll(part);
             }
             assertEquals(count, told.size());
@@ -48,8 +62,10 @@ class PairTurnsTest {
         PairTurns turns = new PairTurns();
         turns.next(pairs(500));
         turns.next(pairs(500));
-        Set<PairReport> told = new HashSet<>(turns.next(pairs(40)));
-        told.addAll(turns.next(pairs(40)));
+        Set<PairReport> told = new HashSet<>();
+        for (int beat = 0; beat < PairTurns.ROUND; beat++) {
+            told.addAll(turns.next(pairs(40)));
+        }
         assertEquals(40, told.size());
     }
 }

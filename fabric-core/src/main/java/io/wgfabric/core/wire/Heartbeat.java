@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused how many configurations it has refused since its agent started; null if it does not say
  * @param awaits the nodes with which it waits for a handshake, where nothing else keeps it from being settled at what
  *     it has applied; null or empty if something else does, or if they are more than {@link #MAX_AWAITED}
- * @param pairs some of the node's pairs, other ones the next time until all have had their turn; null from a node that
+ * @param pairs some of the node's pairs: those that have changed, and all in their turn; null from a node that
  *     says nothing of single pairs
  * @param open the reason why the node lets in more than the access policy says; null if it does not
  * @param carrying null from a node that no manager has asked for it, see {@link HeartbeatAnswer.Duty}

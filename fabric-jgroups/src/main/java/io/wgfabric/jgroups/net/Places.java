@@ -3,6 +3,7 @@ package io.wgfabric.jgroups.net;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +14,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -159,14 +159,14 @@ final class Places {
 
     /** Returns all places that are known now. */
     List<Place> all() {
-        List<InetSocketAddress> now = Stream.concat(said.stream(), told.values().stream())
-                .distinct()
-                .limit(MAX_PLACES)
-                .toList();
+        List<InetSocketAddress> now = new ArrayList<>(said);
+        now.addAll(told.values());
         if (!now.equals(wanted)) {
             Map<InetSocketAddress, Place> before = new HashMap<>();
             places.forEach(place -> before.put(place.address, place));
             places = now.stream()
+                    .distinct()
+                    .limit(MAX_PLACES)
                     .map(address -> before.getOrDefault(address, new Place(address)))
                     .toList();
             wanted = now;

@@ -25,8 +25,11 @@ public record RaftSettings(
         long maxUncommittedBytes,
         long maxSnapshotBytes) {
 
+    /** The fewest heartbeats in one election timeout. */
+    private static final int HEARTBEATS = 3;
+
     public RaftSettings {
-        if (heartbeatMillis < 1 || electionMillis < 3 * heartbeatMillis) {
+        if (heartbeatMillis < 1 || electionMillis < HEARTBEATS * heartbeatMillis) {
             throw new IllegalArgumentException("the election timeout must be at least three heartbeats");
         }
         if (electionDoublings < 0 || electionDoublings > 10) {
@@ -35,11 +38,16 @@ public record RaftSettings(
     }
 
     /**
-     * An election timeout of 300 ms, and up to 2.4 s where lines or machines need it; heartbeats every 60 ms; 512 KiB a
+     * An election timeout of 300 ms, and up to 2.4 s where lines or machines need it; heartbeats every 60 ms, at rest every 100; 512 KiB a
      * message.
      */
     public static RaftSettings standard() {
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
+    }
+
+    /** Returns the pause between two heartbeats while nothing is decided: as long as it may be, unless the timing is fixed. */
+    long restingHeartbeatMillis() {
+        return electionDoublings == 0 ? heartbeatMillis : electionMillis / HEARTBEATS;
     }
 
     /** Returns settings with these limits and a timing that stays fixed. */

@@ -22,6 +22,9 @@ final class Replication {
     /** A follower that has not moved for this many election timeouts is not waited for: nothing is kept for it. */
     private static final int GONE = 100;
 
+    /** A leader rests when its log has not grown for this many election timeouts. */
+    private static final int REST = 10;
+
     /** The snapshot that followers get. */
     private record Shipment(SnapshotMeta meta, long size) {}
 
@@ -33,6 +36,11 @@ final class Replication {
 
     private boolean arriving;
     private long lastHeartbeat;
+
+    /** The last index of the log at the last tick, and the time since which it is the last. */
+    private long lastIndex;
+
+    private long grownAt;
     /** The round whose answers are timed now, and the time at which it began; 0 for none. */
     private long timedRound;
 
@@ -45,6 +53,7 @@ final class Replication {
     void start() {
         peers.clear();
         lastHeartbeat = core.now;
+        grownAt = core.now;
         timedRound = 0;
         arriving = false;
         syncPeers();
@@ -169,10 +178,16 @@ final class Replication {
     }
 
     long nextHeartbeat() {
-        return lastHeartbeat + core.settings.heartbeatMillis();
+        boolean rests =
+                core.log.lastIndex() == lastIndex && lastHeartbeat - grownAt >= REST * core.settings.electionMillis();
+        return lastHeartbeat + (rests ? core.settings.restingHeartbeatMillis() : core.settings.heartbeatMillis());
     }
 
     void tick() {
+        if (core.log.lastIndex() != lastIndex) {
+            lastIndex = core.log.lastIndex();
+            grownAt = core.now;
+        }
         if (core.now >= nextHeartbeat()) {
             lastHeartbeat = core.now;
             if (timedRound == 0) {

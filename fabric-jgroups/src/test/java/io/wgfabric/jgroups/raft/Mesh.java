@@ -59,6 +59,7 @@ final class Mesh {
     private long longestGap;
     private long lastTerm;
     private int elections;
+    private boolean writes = true;
 
     /** @param delay the delay of every message, in milliseconds: half a round trip */
     Mesh(int members, RaftSettings settings, long delay, long seed) {
@@ -114,6 +115,18 @@ final class Mesh {
         node(leader()).waiting.add(new RaftEvent.Transfer(null));
     }
 
+    /** Says whether the leader is asked for commands; at first it is. */
+    void write(boolean on) {
+        writes = on;
+    }
+
+    /** Runs for this time, and returns how many messages were sent in it. */
+    long messagesIn(long millis) {
+        long before = sent;
+        run(millis);
+        return sent - before;
+    }
+
     void kill(String id) {
         nodes.remove(id);
     }
@@ -163,7 +176,7 @@ final class Mesh {
             Flying flying = node.inbox.remove();
             events.add(new RaftEvent.Received(flying.from(), flying.message()));
         }
-        if (node.core.role() == RaftCore.Role.LEADER && now % WRITE_EVERY == 0) {
+        if (node.core.role() == RaftCore.Role.LEADER && writes && now % WRITE_EVERY == 0) {
             events.add(new RaftEvent.Propose(node.core.term(), id, 1, now, new byte[] {1}));
         }
         if (!events.isEmpty() || now - node.ticked >= TICK) {

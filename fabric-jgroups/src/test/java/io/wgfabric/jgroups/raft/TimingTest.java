@@ -42,6 +42,27 @@ class TimingTest {
     }
 
     @Test
+    void leaderAtRest_showsItselfThreeTimesInATimeout_andIsReplacedAsSoon() {
+        Mesh mesh = new Mesh(3, SETTINGS, 1, 1);
+        mesh.run(2_000);
+        mesh.write(false);
+        mesh.elections();
+        long young = mesh.messagesIn(2_400);
+        mesh.run(1_000);
+        long resting = mesh.messagesIn(2_400);
+
+        // Each heartbeat is two requests and two answers.
+        assertTrue(young >= 4 * 2_400 / 75, young + " messages just after a command");
+        assertTrue(resting <= 4 * 2_400 / 100, resting + " messages at rest");
+        mesh.run(60_000);
+        assertEquals(0, mesh.elections());
+
+        mesh.kill(mesh.leader());
+        mesh.run(2 * SETTINGS.electionMillis() + 50);
+        assertEquals(1, mesh.elections());
+    }
+
+    @Test
     void onLongLines_itTakesAsMuchLongerAsTheMessages() {
         long worst = worstOutage(3, 75);
         assertTrue(worst <= 1_500, "150 ms there and back: " + worst + " ms");
