@@ -204,14 +204,21 @@ public final class Admission {
         // The certificate is issued before the command, so that a failure takes no use; it is handed out only if the
         // node is admitted.
         Bytes certificate = keyring.authority().issueEncoded(tlsKey, identity, clock.instant());
-        return fabric.submit(actor, bound, command).thenApply(outcome -> {
-            if (outcome instanceof Outcome.Rejected && command.token() != null) {
-                refusals.named(command.token());
-            }
-            Revision joined = outcome.orThrow().revision();
-            // A repeat gets the revision of the first join, and what was signed since may be as old.
-            return answer(fabric.view(), command.node(), joined.isBefore(asked) ? asked : joined, certificate);
-        });
+        return fabric.submitWithOthers(actor, bound, command)
+                .thenApplyAsync(
+                        outcome -> {
+                            if (outcome instanceof Outcome.Rejected && command.token() != null) {
+                                refusals.named(command.token());
+                            }
+                            Revision joined = outcome.orThrow().revision();
+                            // A repeat gets the revision of the first join, and what was signed since may be as old.
+                            return answer(
+                                    fabric.view(),
+                                    command.node(),
+                                    joined.isBefore(asked) ? asked : joined,
+                                    certificate);
+                        },
+                        fabric.workers());
     }
 
     private CompletionStage<JoinAnswer> invalid(CryptoException e, String from) {

@@ -5,18 +5,22 @@ import io.wgfabric.api.ClusterId;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.OptionalInt;
+import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -25,15 +29,12 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.Time;
 import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
-import org.bouncycastle.pkcs.PKCSException;
-import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
+import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's certificate authority: ECDSA on P-256, one level, path length 0. Thread-safe. */
@@ -53,6 +54,20 @@ public final class CertificateAuthority {
     private final X509Certificate certificate;
     private final PrivateKey key;
     private final Duration nodeLife;
+    private volatile @Nullable Validity lastValidity;
+
+    /** The two times of the certificates of one second. To write them takes longer than a native signature. */
+    private record Validity(long second, Duration life, Time from, Time until) {
+        static Validity of(@Nullable Validity last, Instant now, Duration life) {
+            return last != null && last.second == now.getEpochSecond() && last.life.equals(life)
+                    ? last
+                    : new Validity(
+                            now.getEpochSecond(),
+                            life,
+                            new Time(Date.from(now.minus(CLOCK_SKEW))),
+                            new Time(Date.from(now.plus(life))));
+        }
+    }
 
     public CertificateAuthority(X509Certificate certificate, PrivateKey key) {
         this(certificate, key, NODE_LIFE);
@@ -195,11 +210,13 @@ public final class CertificateAuthority {
 
     private X509v3CertificateBuilder leaf(
             String name, ClusterId cluster, PublicKey subject, Instant now, Duration life) {
+        Validity validity = Validity.of(lastValidity, now, life);
+        lastValidity = validity;
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                certificate,
+                X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
                 serial(),
-                Date.from(now.minus(CLOCK_SKEW)),
-                Date.from(now.plus(life)),
+                validity.from(),
+                validity.until(),
                 new X500Name("CN=" + name + ",O=" + cluster),
                 subject);
         try {
@@ -222,27 +239,33 @@ public final class CertificateAuthority {
             throw new CryptoException("a certification request has at most " + Certificates.MAX_BYTES + " bytes");
         }
         try {
-            JcaPKCS10CertificationRequest parsed = new JcaPKCS10CertificationRequest(request.toArray());
-            PublicKey subject = parsed.getPublicKey();
+            PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(request.toArray());
+            PublicKey subject = KeyFactory.getInstance("EC")
+                    .generatePublic(new X509EncodedKeySpec(
+                            parsed.getSubjectPublicKeyInfo().getEncoded()));
             boolean p256 = subject instanceof ECPublicKey ec
                     && ec.getParams().getCurve().getField().getFieldSize() == 256;
-            if (!p256
-                    || !parsed.isSignatureValid(new JcaContentVerifierProviderBuilder()
-                            .setProvider(Signatures.provider(Signatures.ECDSA))
-                            .build(subject))) {
-                throw new CryptoException("the certification request is not one for a P-256 key, signed by that key");
+            if (!p256 || !isSignedBy(parsed, subject)) {
+                throw new CryptoException(
+                        "the certification request is not one for a P-256 key, signed by that key with SHA-256");
             }
             return subject;
         } catch (CryptoException e) {
             throw e;
-        } catch (IOException
-                | GeneralSecurityException
-                | OperatorCreationException
-                | PKCSException
-                | RuntimeException e) {
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
             // The JDK and BouncyCastle throw undocumented exceptions at some damaged keys.
             throw new CryptoException("not a certification request", e);
         }
+    }
+
+    /** Checks the signature of a request (RFC 2986 section 4.2). BouncyCastle's verifier would compute that twice. */
+    private static boolean isSignedBy(PKCS10CertificationRequest request, PublicKey key)
+            throws GeneralSecurityException, IOException {
+        Signature signature = Signatures.ecdsa();
+        signature.initVerify(key);
+        signature.update(request.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
+        return request.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
+                && signature.verify(request.getSignature());
     }
 
     private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
@@ -251,11 +274,9 @@ public final class CertificateAuthority {
 
     private static Bytes signed(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
-            return Bytes.of(builder.build(new JcaContentSignerBuilder(Signatures.ECDSA)
-                            .setProvider(Signatures.provider(Signatures.ECDSA))
-                            .build(key))
-                    .getEncoded());
-        } catch (OperatorCreationException | IOException e) {
+            return Bytes.of(
+                    builder.build(new EcdsaSigner(Signatures.ecdsa(), key)).getEncoded());
+        } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("the certificate cannot be signed", e);
         }
     }

@@ -3,7 +3,9 @@ package io.wgfabric.core.crypto;
 import io.wgfabric.api.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.security.KeyPair;
+import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateParsingException;
@@ -12,8 +14,6 @@ import java.util.Collection;
 import java.util.List;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /** Reads certificates, and asks for them. */
@@ -67,9 +67,9 @@ public final class Certificates {
     public static Bytes request(KeyPair pair) {
         try {
             return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), pair.getPublic())
-                    .build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()))
+                    .build(new EcdsaSigner(Signature.getInstance(Signatures.ECDSA), pair.getPrivate()))
                     .getEncoded());
-        } catch (OperatorCreationException | IOException e) {
+        } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("the certification request cannot be made", e);
         }
     }

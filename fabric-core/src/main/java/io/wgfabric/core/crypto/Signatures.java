@@ -5,6 +5,7 @@ import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.InvalidParameterException;
 import java.security.Key;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.PublicKey;
@@ -82,6 +83,11 @@ public final class Signatures {
         } catch (GeneralSecurityException e) {
             throw new CryptoException("this Java runtime has no Ed25519", e);
         }
+    }
+
+    /** Returns a new signature object of {@link #ECDSA}, to be used by one thread. */
+    static Signature ecdsa() throws NoSuchAlgorithmException {
+        return Signature.getInstance(ECDSA, provider(ECDSA));
     }
 
     /** Returns the context that tells jose4j to use the fastest provider for EdDSA of a short text. */

@@ -5,13 +5,15 @@ import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Signatures;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.util.Base64;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.JsonWebSignature;
-import org.jose4j.lang.JoseException;
 
 /**
  * Signs netmaps as JWS (RFC 7515) with EdDSA. The header carries the signer's certificate ({@code x5c}, section 4.1.6),
@@ -21,8 +23,13 @@ import org.jose4j.lang.JoseException;
 public final class NetmapSigner {
     static final String TYPE = "wgfabric-netmap+jws";
 
+    private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
+
     private final PrivateKey key;
-    private final X509Certificate[] chain;
+
+    /** The encoded header of all netmaps; with its certificates it is longer than a spoke's netmap. */
+    private final String header;
+
     private final String id;
     private final String deltaHeader;
     private final LongAdder signatures = new LongAdder();
@@ -34,8 +41,12 @@ public final class NetmapSigner {
     /** @param authorities sent along as far as the signer's certificate leads to them */
     public NetmapSigner(PrivateKey key, X509Certificate signer, Authorities authorities) {
         this.key = key;
-        chain = Stream.concat(Stream.of(signer), authorities.above(signer).stream())
-                .toArray(X509Certificate[]::new);
+        JsonWebSignature jws = new JsonWebSignature();
+        jws.setHeader("typ", TYPE);
+        jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
+        jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), authorities.above(signer).stream())
+                .toArray(X509Certificate[]::new));
+        header = jws.getHeaders().getEncodedHeader();
         id = SignedDelta.thumbprint(signer);
         deltaHeader = SignedDelta.header(id);
     }
@@ -50,20 +61,17 @@ public final class NetmapSigner {
         return signatures.sum();
     }
 
-    /** Signs a netmap, in the compact serialization. */
+    /** Signs a netmap, in the compact serialization (section 7.1). */
     public String sign(Netmap netmap) {
         signatures.increment();
-        JsonWebSignature jws = new JsonWebSignature();
-        jws.setHeader("typ", TYPE);
-        jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
-        jws.setCertificateChainHeaderValue(chain);
         byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
-        jws.setPayloadBytes(payload);
-        jws.setProviderContext(Signatures.jose(payload.length / 3 * 4));
-        jws.setKey(key);
+        String input = header + "." + BASE64.encodeToString(payload);
         try {
-            return jws.getCompactSerialization();
-        } catch (JoseException e) {
+            Signature signature = Signatures.ed25519(input.length());
+            signature.initSign(key);
+            signature.update(input.getBytes(StandardCharsets.US_ASCII));
+            return input + "." + BASE64.encodeToString(signature.sign());
+        } catch (GeneralSecurityException e) {
             throw new CryptoException("the configuration cannot be signed", e);
         }
     }

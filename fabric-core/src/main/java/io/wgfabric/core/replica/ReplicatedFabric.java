@@ -68,6 +68,7 @@ public final class ReplicatedFabric implements Fabric {
     private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
     private final ThreadPoolExecutor workers;
+    private final Together together;
 
     /** The callers of {@link #changesAfter} that wait. */
     private final Set<Runnable> feeds = ConcurrentHashMap.newKeySet();
@@ -103,6 +104,7 @@ public final class ReplicatedFabric implements Fabric {
                 task -> daemon(task, "fabric-work"),
                 (task, pool) -> task.run());
         workers.allowCoreThreadTimeOut(true);
+        together = new Together(workers);
     }
 
     private static Thread daemon(Runnable task, String name) {
@@ -174,10 +176,22 @@ public final class ReplicatedFabric implements Fabric {
 
     @Override
     public CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, Runnable::run);
+    }
+
+    /**
+     * Submits a command that one of the {@link #workers} has prepared. It goes into the log with those that they have
+     * still to prepare, so commands that are submitted later by {@link #submit} may come before it.
+     */
+    public CompletionStage<Outcome> submitWithOthers(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, together);
+    }
+
+    private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appends) {
         Rights asked = rights;
         Rights.Attempt attempt = asked == null ? null : CommandRegistry.attempt(view(), actor, command);
         if (asked == null || attempt == null) {
-            return propose(actor, request, command);
+            return propose(actor, request, command, appends);
         }
         return CompletableFuture.completedFuture(attempt)
                 .thenCompose(asked::allow)
@@ -188,7 +202,7 @@ public final class ReplicatedFabric implements Fabric {
                             LogException.Outcome.NOT_APPLIED, "the application's rights gave no answer", failure);
                 })
                 .thenCompose(allowed -> allowed
-                        ? propose(actor, request, command)
+                        ? propose(actor, request, command, appends)
                         : CompletableFuture.completedFuture(new Outcome.Rejected(
                                 state.revision(),
                                 new Rejection(Reason.NOT_ALLOWED, "the application does not allow this"))));
@@ -204,7 +218,7 @@ public final class ReplicatedFabric implements Fabric {
         return workers;
     }
 
-    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command) {
+    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command, Executor appends) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
@@ -214,7 +228,9 @@ public final class ReplicatedFabric implements Fabric {
             return CompletableFuture.failedFuture(new LogException(
                     LogException.Outcome.NOT_APPLIED, "this command cannot be decided: " + e.getMessage(), e));
         }
-        return log.append(bytes, TIMEOUT).thenApply(Codec::decodeOutcome);
+        return CompletableFuture.completedFuture(bytes)
+                .thenComposeAsync(ready -> log.append(ready, TIMEOUT), appends)
+                .thenApply(Codec::decodeOutcome);
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {

@@ -1,0 +1,48 @@
+package io.wgfabric.core.crypto;
+
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import java.security.InvalidKeyException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.SignatureException;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.operator.ContentSigner;
+
+/**
+ * Signs one certificate, or one request for it, by ECDSA with SHA-256 (RFC 5758 section 3.2). BouncyCastle's own signer
+ * first fills a table of all algorithms that it knows, for which a joining agent would wait.
+ */
+final class EcdsaSigner implements ContentSigner {
+    static final AlgorithmIdentifier ALGORITHM = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
+
+    private final ByteArrayOutputStream content = new ByteArrayOutputStream();
+    private final Signature signature;
+
+    /** @param signature a new one of {@link Signatures#ECDSA} */
+    EcdsaSigner(Signature signature, PrivateKey key) throws InvalidKeyException {
+        this.signature = signature;
+        signature.initSign(key);
+    }
+
+    @Override
+    public AlgorithmIdentifier getAlgorithmIdentifier() {
+        return ALGORITHM;
+    }
+
+    @Override
+    public OutputStream getOutputStream() {
+        return content;
+    }
+
+    @Override
+    public byte[] getSignature() {
+        try {
+            signature.update(content.toByteArray());
+            return signature.sign();
+        } catch (SignatureException e) {
+            throw new CryptoException("this key cannot sign", e);
+        }
+    }
+}
