@@ -69,6 +69,9 @@ public final class Agent implements AutoCloseable {
     /** The last problem with the routing rules; used by the reconciling thread alone. */
     private String wayless = "";
 
+    /** The interfaces without their peers, unless the last comparison changed them; used by the same thread. */
+    private @Nullable ActualNetwork links;
+
     /** Only the reconciling thread changes them. */
     private volatile WireGuardKeys keys;
 
@@ -330,6 +333,16 @@ public final class Agent implements AutoCloseable {
 
     /** Compares the entries of some pairs, and all else only if their paths turn out to concern others. */
     private Duration compare(Focus.Part part, Netmap current, Netmap.Member self) throws IOException {
+        ActualNetwork known = links;
+        List<Netmap.Member> named = part.mended().members();
+        if (known != null
+                && part.gone().isEmpty()
+                && !named.isEmpty()
+                && paths.welcome(current, named, self, clock.instant())) {
+            // Userspace WireGuard tells of all its peers or of none, and of these it knows nothing yet.
+            pairKeys.follow(current, self);
+            return mend(part, current, self, known, clock.instant());
+        }
         ActualNetwork actual = tunnel.read(part.keys(part.looked()));
         Instant now = clock.instant();
         if (!actual.main().exists()
@@ -346,9 +359,10 @@ public final class Agent implements AutoCloseable {
                 .forEach(paths::forget);
         more |= paths.decide(current, part.looked(), self, actual, echoes::of, now);
         askAndTell(current);
-        if (more) {
-            return mendAll(current, self, tunnel.read(), now);
-        }
+        return more ? mendAll(current, self, tunnel.read(), now) : mend(part, current, self, actual, now);
+    }
+
+    private Duration mend(Focus.Part part, Netmap current, Netmap.Member self, ActualNetwork actual, Instant now) {
         Plan ofPart =
                 Reconciler.reconcile(desired(part.mended(), self, null), actual.only(part.keys(part.mended())), now);
         // Routes follow from nodes that are left out here.
@@ -409,6 +423,9 @@ public final class Agent implements AutoCloseable {
             // A new interface gets packets at once, and without the rules their answers would leave in the clear.
             keep(ways);
         }
+        boolean stay =
+                !actual.spare().exists() && plan.changes().stream().allMatch(Change.PeerChange.class::isInstance);
+        links = stay ? actual.only(Set.of()) : null;
         pace.hold(paths.untilMove(clock.instant()));
         try {
             tunnel.apply(plan.changes());

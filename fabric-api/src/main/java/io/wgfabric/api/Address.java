@@ -70,6 +70,19 @@ public final class Address implements Comparable<Address> {
         return bytes.clone();
     }
 
+    /** Returns this address with zeros after its first bits; itself if they are zeros already. */
+    Address masked(int length) {
+        byte[] masked = bytes;
+        for (int i = length / Byte.SIZE; i < bytes.length; i++) {
+            byte kept = (byte) (bytes[i] & 0xff00 >> Math.max(0, length - i * Byte.SIZE));
+            if (kept != bytes[i]) {
+                masked = masked == bytes ? bytes.clone() : masked;
+                masked[i] = kept;
+            }
+        }
+        return masked == bytes ? this : new Address(masked);
+    }
+
     BigInteger value() {
         return new BigInteger(1, bytes);
     }

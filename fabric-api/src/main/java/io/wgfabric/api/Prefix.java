@@ -14,8 +14,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         if (length < 0 || length > address.bits()) {
             throw new IllegalArgumentException("a prefix of " + address + " cannot have " + length + " bits");
         }
-        BigInteger size = BigInteger.ONE.shiftLeft(address.bits() - length);
-        if (!address.value().mod(size).equals(BigInteger.ZERO)) {
+        if (!address.masked(length).equals(address)) {
             throw new IllegalArgumentException(address + "/" + length + " has host bits set");
         }
     }
@@ -25,9 +24,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         if (length < 0 || length > address.bits()) {
             throw new IllegalArgumentException("a prefix of " + address + " cannot have " + length + " bits");
         }
-        int hostBits = address.bits() - length;
-        BigInteger network = address.value().shiftRight(hostBits).shiftLeft(hostBits);
-        return new Prefix(Address.of(network, address.bits() / 8), length);
+        return new Prefix(address.masked(length), length);
     }
 
     /** @throws IllegalArgumentException if it is not {@code ADDRESS/LENGTH}, or has host bits set */
@@ -50,7 +47,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
     }
 
     public boolean contains(Address other) {
-        return other.isV4() == isV4() && of(other, length).address.equals(address);
+        return other.isV4() == isV4() && other.masked(length).equals(address);
     }
 
     /** Whether another prefix lies completely in this one. */

@@ -192,6 +192,35 @@ public final class Paths {
         return more;
     }
 
+    /**
+     * Decides the paths to nodes that have just joined, where that needs no look at WireGuard: each of them can reach
+     * this node, and begins the handshake.
+     *
+     * @return whether it did; if not, nothing was decided
+     */
+    public boolean welcome(Netmap netmap, List<Member> newcomers, Member self, Instant now) {
+        boolean plain = restless.isEmpty()
+                && (self.isHub() || !netmap.isHubbed())
+                && newcomers.stream()
+                        .allMatch(other ->
+                                !pairs.containsKey(other.id()) && meetsAnyway(self, other) && !initiates(self, other));
+        if (!plain) {
+            return false;
+        }
+        for (Member other : newcomers) {
+            Pair pair = new Pair(now);
+            pair.direct = true;
+            pair.tried = now;
+            pairs.put(other.id(), pair);
+            chosen.put(other.id(), Round.direct(null, false));
+        }
+        return true;
+    }
+
+    private static boolean meetsAnyway(Member self, Member other) {
+        return !Candidate.isBehindNat(self) || !Candidate.isBehindNat(other) || Candidate.shareNat(self, other);
+    }
+
     private static @Nullable NodeId via(@Nullable Path path) {
         return path instanceof Path.Relayed relayed ? relayed.via() : null;
     }
@@ -393,7 +422,7 @@ public final class Paths {
             boolean carried = netmap.agents().stream()
                     .filter(each -> !each.id().equals(other.id()) && each.isHub())
                     .anyMatch(relay -> holds(relay, other));
-            return meetsAnyway(other) ? !carried : session.live() && holds(other, other);
+            return meetsAnyway(self, other) ? !carried : session.live() && holds(other, other);
         }
 
         /**
@@ -408,10 +437,6 @@ public final class Paths {
                                     .anyMatch(prefix -> prefix.length() > 0 && prefix.contains(address)));
         }
 
-        private boolean meetsAnyway(Member other) {
-            return !Candidate.isBehindNat(self) || !Candidate.isBehindNat(other) || Candidate.shareNat(self, other);
-        }
-
         @Nullable Path path(Member other) {
             Pair pair = known.getOrDefault(other.id(), new Pair(now));
             if (isSpoke && !other.isHub()) {
@@ -419,7 +444,7 @@ public final class Paths {
                 return hub == null ? null : new Path.Relayed(hub, null);
             }
             Session session = sessions.getOrDefault(other.id(), new Session(null, false, 0, 0));
-            if (meetsAnyway(other)) {
+            if (meetsAnyway(self, other)) {
                 return open(other, pair, session);
             }
             Optional<NodeId> via = relays.between(self.id(), other.id(), this::isAlive);

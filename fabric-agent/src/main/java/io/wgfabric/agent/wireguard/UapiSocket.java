@@ -76,7 +76,7 @@ final class UapiSocket {
 
     private void receive(SocketChannel channel, Selector selector, long deadline, SecretBytes answer)
             throws IOException {
-        ByteBuffer in = ByteBuffer.allocate(64 << 10);
+        ByteBuffer in = ByteBuffer.allocate(8 << 10);
         while (!answer.endsWith(END) && !answer.isFull()) {
             await(selector, deadline);
             if (channel.read(in) < 0) {

@@ -2,6 +2,7 @@ package io.wgfabric.agent.paths;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -155,6 +156,26 @@ class PathsTest {
             session(hubA, now, now.toEpochMilli());
             session(hubB, now, now.toEpochMilli());
         }
+    }
+
+    @Test
+    void aNewcomerThatCanReachThisNodeGetsItsPathWithoutALook_theSameAsWithOne() {
+        Member later = member(6, Role.PEER, "192.0.2.6", null);
+        Netmap netmap = new Netmap(
+                ClusterId.of(1), 1, new Revision(6), 1420, List.of(), List.of(hubA, hubB, open, left, right, later));
+        End looking = new End(open);
+        End welcoming = new End(open);
+        welcoming.to(hubA);
+
+        assertTrue(welcoming.paths.welcome(netmap, List.of(later), open, now));
+
+        assertEquals(looking.to(later), welcoming.paths.chosen().get(later.id()));
+        now = now.plus(Paths.PATIENCE);
+        assertInstanceOf(Path.Relayed.class, looking.to(later));
+        assertEquals(looking.to(later), welcoming.to(later), "both lose their patience at the same time");
+        assertFalse(new Paths().welcome(netmap, List.of(right), left, now), "both are behind NATs");
+        assertFalse(new Paths().welcome(netmap, List.of(open), later, now), "this node begins");
+        assertFalse(welcoming.paths.welcome(netmap, List.of(later), open, now), "it is not new");
     }
 
     @Test
