@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Measures the processor time that an agent uses for each node that joins, and at rest, by the size of the mesh:
@@ -32,6 +33,10 @@ import java.util.concurrent.TimeUnit;
 public final class Following {
     private static final int[] SIZES = {10, 100, 1_000};
     private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    /** The changes of one round. With their pauses they take as long as one comparison of all is from the next. */
+    private static final int CHANGES = 10;
+
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     /**
@@ -61,6 +66,7 @@ public final class Following {
     private final FabricCluster managers;
     private final String token;
     private int members;
+    private int policies;
 
     /** The cost at one size: milliseconds of a processor for each join, and percent of one at rest. */
     record Cost(int members, double agentMillis, double wireGuardMillis, double agentRest, double residentMib) {}
@@ -73,7 +79,7 @@ public final class Following {
     }
 
     /**
-     * {@code -Dbench.rounds=} joins are measured at each size, and {@code -Dbench.seconds=} of rest; {@code
+     * {@code -Dbench.rounds=} are measured at each size, each with {@code -Dbench.seconds=} of rest; {@code
      * -Dbench.members=} measures one size alone, and {@code -Dbench.fabric=} the launcher of another build.
      */
     public static void main(String[] arguments) throws Exception {
@@ -146,7 +152,6 @@ public final class Following {
                         text(cost.wireGuardMillis()),
                         text(cost.agentRest()) + " %",
                         text(cost.residentMib()));
-                Run.say("%s", cost);
             }
             run.show(table);
             Run.say("%s", run.machine());
@@ -186,11 +191,30 @@ public final class Following {
     }
 
     private Cost measure(int size, ProcessHandle agent) throws Exception {
-        int measured = Math.min(Run.number("rounds", 20), size / 2);
-        grow(POLICIES ? size : size - measured);
+        int rounds = Run.number("rounds", 5);
+        int measured = Math.max(1, Math.min(CHANGES, size / rounds));
+        grow(POLICIES ? size : size - rounds * measured / 2);
+        List<Cost> costs = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            costs.add(round(size, measured, agent));
+            Run.say("%s", costs.get(round));
+        }
+        return new Cost(
+                size,
+                median(costs, Cost::agentMillis),
+                median(costs, Cost::wireGuardMillis),
+                median(costs, Cost::agentRest),
+                median(costs, Cost::residentMib));
+    }
+
+    private static double median(List<Cost> costs, Function<Cost, Double> figure) {
+        return Run.median(costs.stream().map(figure).toList());
+    }
+
+    private Cost round(int size, int measured, ProcessHandle agent) throws Exception {
         ProcessHandle wireGuard = wireGuard();
         rest(SETTLING);
-        Duration rest = Duration.ofSeconds(Run.number("seconds", 20));
+        Duration rest = Duration.ofSeconds(Run.number("seconds", 10));
         Usage agentBefore = Usage.of(agent);
         Usage wireGuardBefore = Usage.of(wireGuard);
         rest(rest);
@@ -201,6 +225,7 @@ public final class Following {
         long began = System.nanoTime();
         for (int i = 0; i < measured; i++) {
             if (POLICIES) {
+                policies++;
                 managers.rest()
                         .decide(
                                 "PUT",
@@ -213,7 +238,7 @@ public final class Following {
                                                 "to",
                                                 List.of("*"),
                                                 "ports",
-                                                List.of("tcp/" + (size + i))))));
+                                                List.of("tcp/" + policies)))));
             } else {
                 join(members++);
             }
