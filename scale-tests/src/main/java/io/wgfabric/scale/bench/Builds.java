@@ -31,7 +31,11 @@ public final class Builds {
     private static final String OTHER = "the other one";
     private static final int CROWD = 30;
     private static final int RESTING = 10;
+    private static final int RESTS = 5;
     private static final int COMMANDS = 4;
+
+    /** The time that a launcher has for its first use, at which it builds. */
+    private static final Duration FIRST_USE = Duration.ofMinutes(10);
 
     /** Prints the seconds of a processor that a command takes some times over, in user and in kernel mode. */
     private static final String TIMED = "TIMEFORMAT='%U %S'; { time for _ in $(seq " + COMMANDS
@@ -60,11 +64,16 @@ public final class Builds {
         if (other != null) {
             launchers.put(OTHER, other);
         }
-        launchers.values().forEach(launcher -> Shell.require(launcher, "--version"));
+        for (String launcher : launchers.values()) {
+            Shell.Result built = Shell.run(FIRST_USE, Map.of(), List.of(launcher, "--version"));
+            if (!built.ok()) {
+                throw new IllegalArgumentException(launcher + " does not run: " + built.reason());
+            }
+        }
     }
 
     /**
-     * {@code -Dbench.other=} names the launcher of the other build, {@code -Dbench.rounds=} changes the length, and
+     * {@code -Dbench.other=} names the launcher of the other build, {@code -Dbench.rounds=0} measures rest alone, and
      * {@code -Dbench.age=} the seconds for which managers have run before their rest is measured.
      */
     public static void main(String[] arguments) throws IOException {
@@ -88,36 +97,37 @@ public final class Builds {
     }
 
     private void measure(Run run, int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            for (String build : launchers.keySet()) {
+                run.load();
+                try (FabricCluster fabric = start(build, 0)) {
+                    commands(build, fabric.manager());
+                    tunnels(build, fabric, starts(build, fabric), starts(build, fabric));
+                    crowd(build, fabric);
+                }
+            }
+        }
+        rest(run);
+        show(run);
+    }
+
+    /** Measures rest in clusters of its own, which nothing has disturbed since they were started. */
+    private void rest(Run run) throws IOException {
         Map<String, FabricCluster> resting = new LinkedHashMap<>();
         Map<String, FabricCluster> crowds = new LinkedHashMap<>();
         try (Members etcd = Members.etcd(run, Members.onLoopback())) {
             launchers.keySet().forEach(build -> resting.put(build, start(build, RESTING)));
             long began = System.nanoTime();
-            for (int round = 0; round < rounds; round++) {
-                crowds.values().forEach(FabricCluster::close);
-                crowds.clear();
-                for (String build : launchers.keySet()) {
-                    run.load();
-                    FabricCluster fabric = start(build, 0);
-                    crowds.put(build, fabric);
-                    commands(build, fabric.manager());
-                    tunnels(build, fabric, starts(build, fabric), starts(build, fabric));
-                    crowd(build, fabric);
-                    // A crowd that stayed would be in the way of the next build.
-                    fabric.nodes().forEach(FabricNode::pause);
-                }
-            }
-            crowds.values().forEach(fabric -> fabric.nodes().forEach(FabricNode::unpause));
+            launchers.keySet().forEach(build -> crowds.put(build, start(build, CROWD)));
             Await.pass(Duration.ofSeconds(
                     Math.max(45, Run.number("age", 300) - Times.since(began).toSeconds())));
-            for (int round = 0; round < rounds; round++) {
+            for (int round = 0; round < RESTS; round++) {
                 run.load();
                 rest(resting, crowds, etcd);
             }
         } finally {
             Stream.concat(resting.values().stream(), crowds.values().stream()).forEach(FabricCluster::close);
         }
-        show(run);
     }
 
     private void commands(String build, FabricNode manager) {
