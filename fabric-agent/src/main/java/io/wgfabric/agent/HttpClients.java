@@ -41,7 +41,7 @@ final class HttpClients {
                 .sslContext(tls)
                 .version(HttpClient.Version.HTTP_2)
                 .connectTimeout(connectTimeout)
-                // Nothing in these tasks blocks, and waking other threads for them costs more than they do.
+                // These tasks wait for no manager, and waking other threads for them costs more than they do.
                 .executor(Runnable::run)
                 .build();
     }

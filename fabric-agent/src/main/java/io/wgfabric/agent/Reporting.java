@@ -123,7 +123,7 @@ final class Reporting {
     private @Nullable Reminder reminder;
 
     /** The addresses of this machine; null while they have to be looked up, and on a manager. */
-    private @Nullable List<Address> own;
+    private @Nullable List<Address> addresses;
 
     /** The duty that the last answer of a manager named. */
     private HeartbeatAnswer.@Nullable Duty duty;
@@ -198,7 +198,7 @@ final class Reporting {
      */
     void moved() {
         talking.execute(() -> {
-            own = null;
+            addresses = null;
             client.reconnect();
             hearing.reopen();
             heartbeat();
@@ -253,8 +253,8 @@ final class Reporting {
         }
         try {
             Netmap current = hearing.netmap();
-            if (current != null && (own == null || beats % SOMETIMES == 0)) {
-                own = null;
+            if (current != null && (addresses == null || beats % SOMETIMES == 0)) {
+                addresses = null;
                 networks.look(current.pools());
             }
             if (current != null && beats % RARELY == 0) {
@@ -340,8 +340,8 @@ final class Reporting {
         if (self == null || identity.role() != Role.PEER) {
             return;
         }
-        List<Address> own = this.own == null ? Reach.addresses(identity.advertise(), client.managers()) : this.own;
-        this.own = own;
+        List<Address> own = addresses == null ? Reach.addresses(identity.advertise(), client.managers()) : addresses;
+        addresses = own;
         whereabouts.retain(client.managers());
         if (!sighted && beats % RARELY == 0) {
             askStun(client.managers().get(0));

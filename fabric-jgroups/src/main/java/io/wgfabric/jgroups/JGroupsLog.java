@@ -331,8 +331,8 @@ public final class JGroupsLog implements Log {
          *
          * <p>Not needed as a rule. Unless told so, the time begins at 300 ms, follows what is measured (round trips,
          * silences of a living leader, elections that found nobody) up to 2.4 s and comes back by itself, and a time in
-         * which this process did not run does not count; heartbeats are sent every 60 ms, at rest every 100. With a fixed timing all time
-         * counts. Members may differ in this.
+         * which this process did not run does not count; heartbeats are sent every 60 ms, at rest every 100. With a
+         * fixed timing all time counts. Members may differ in this.
          */
         public Builder timing(Duration election, Duration heartbeat) {
             settings = settings.withFixedTiming(election.toMillis(), heartbeat.toMillis());

@@ -38,8 +38,8 @@ public record RaftSettings(
     }
 
     /**
-     * An election timeout of 300 ms, and up to 2.4 s where lines or machines need it; heartbeats every 60 ms, at rest every 100; 512 KiB a
-     * message.
+     * An election timeout of 300 ms, and up to 2.4 s where lines or machines need it; heartbeats every 60 ms, at rest
+     * every 100; 512 KiB a message.
      */
     public static RaftSettings standard() {
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);

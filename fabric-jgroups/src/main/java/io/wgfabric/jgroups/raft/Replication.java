@@ -41,6 +41,7 @@ final class Replication {
     private long lastIndex;
 
     private long grownAt;
+
     /** The round whose answers are timed now, and the time at which it began; 0 for none. */
     private long timedRound;
 

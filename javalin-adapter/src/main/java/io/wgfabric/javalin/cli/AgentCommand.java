@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 
 /**
  * A command that runs an agent: {@code fabric peer join} or {@code fabric peer run}. The tunnel waits for these two, and
- * picocli takes a quarter of their first thread's time. So a {@linkplain PlainLine plain line} is
- * read here, and picocli gets only the others: help, mistakes and rare options.
+ * picocli takes a quarter of their first thread's time. So a {@linkplain PlainLine plain line} is read here, and picocli
+ * gets only the others: help, mistakes and rare options.
  */
 abstract class AgentCommand implements Callable<Integer> {
     @Mixin
