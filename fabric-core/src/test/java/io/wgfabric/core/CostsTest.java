@@ -29,6 +29,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
 import io.wgfabric.api.Topology;
+import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
@@ -55,7 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures the cost of one more node in what can be counted: commands, signatures, bytes, and memory that is allocated.
+ * Measures the cost of one more node in what can be counted: commands, decodings, signatures, bytes, and memory that is allocated.
  * None of it depends on how fast a machine is, so a change that makes the fabric slower for all is seen here, and not
  * only by measuring.
  */
@@ -76,6 +77,7 @@ class CostsTest {
     private record Costs(
             double commands,
             double commandBytes,
+            double decodings,
             double signatures,
             double deltaBytes,
             double managed,
@@ -161,6 +163,7 @@ class CostsTest {
         int commandsBefore = commands;
         long commandBytesBefore = commandBytes;
         long signatures = fabric.keyring().signer().signatures();
+        long decodings = Codec.decodings();
         long deltaBytes = 0;
         long managed = 0;
         long following = 0;
@@ -183,6 +186,7 @@ class CostsTest {
         return new Costs(
                 (double) (commands - commandsBefore) / JOINS,
                 (double) (commandBytes - commandBytesBefore) / JOINS,
+                (double) (Codec.decodings() - decodings) / JOINS,
                 (double) (fabric.keyring().signer().signatures() - signatures) / JOINS,
                 (double) deltaBytes / JOINS,
                 (double) managed / JOINS,
@@ -199,6 +203,7 @@ class CostsTest {
         Costs many = costsAmong(MANY);
         for (Costs each : List.of(few, many)) {
             assertEquals(1, each.commands(), "commands in the log");
+            assertEquals(3, each.decodings(), "decodings: the command when it is tried and applied, and the outcome");
             // There is one signature for each join, and now and then one of a whole configuration, when the changes
             // have become longer than that.
             assertAtMost(

@@ -7,6 +7,7 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.State;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.exc.InvalidTypeIdException;
@@ -15,7 +16,14 @@ import tools.jackson.databind.exc.InvalidTypeIdException;
  * Encodes and decodes what is replicated: envelopes, answers, snapshots. Deterministic: equal values give equal bytes.
  */
 public final class Codec {
+    private static final LongAdder DECODINGS = new LongAdder();
+
     private Codec() {}
+
+    /** Returns how many values this process has decoded. */
+    public static long decodings() {
+        return DECODINGS.sum();
+    }
 
     public static byte[] encode(Envelope envelope) {
         return Json.mapper().writeValueAsBytes(envelope);
@@ -62,6 +70,7 @@ public final class Codec {
 
     /** @param then makes the result from the value; whatever it throws means that the parts do not fit together */
     private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> then) {
+        DECODINGS.increment();
         try {
             V value = Json.mapper().readValue(bytes, type);
             if (value == null) {
