@@ -64,7 +64,7 @@ public final class Agent implements AutoCloseable {
     private final PairKeys pairKeys;
 
     private final Pace pace = new Pace();
-    private final Focus focus = new Focus();
+    private final Focus focus;
 
     /** The last problem with the routing rules; used by the reconciling thread alone. */
     private String wayless = "";
@@ -92,6 +92,8 @@ public final class Agent implements AutoCloseable {
         this.store = store;
         this.tunnel = tunnel;
         identity = store.identity();
+        focus = new Focus(() -> tunnel.packets()
+                .map(packets -> new Focus.Signs(packets, store.host().choices())));
         firstHandshakes = new FirstHandshakes(identity.node().text());
         keys = store.keys();
         client = NodeClients.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
@@ -166,6 +168,7 @@ public final class Agent implements AutoCloseable {
         tunnel.onChange(agent::linksChanged);
         agent.host.onChange(agent::linksChanged);
         agent.gateway.onKeys(agent::lookAtAll);
+        agent.hearing.onStream(agent.reporting::streamOpened);
         agent.reconcileOnce();
         agent.reconciling.start();
         agent.hearing.start();
@@ -309,7 +312,11 @@ public final class Agent implements AutoCloseable {
                 return Pace.REPAIR;
             }
             hearWhoLeft(current, self);
-            Focus.Part part = focus.next(current, self, paths.restless(), System.nanoTime());
+            Focus.Part part = focus.next(current, self, paths.restless(), paths.unmet(), System.nanoTime());
+            if (part != null && part.idle()) {
+                focus.settle(current);
+                return focus.untilRound(System.nanoTime());
+            }
             return part == null ? compareAll(current, self) : compare(part, current, self);
         } catch (TunnelException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
@@ -379,7 +386,7 @@ public final class Agent implements AutoCloseable {
         if (plan.settles()) {
             focus.settle(current);
         }
-        return Pace.shorter(paths.pause(), focus.untilAll(System.nanoTime()));
+        return Pace.shorter(paths.pause(), focus.untilRound(System.nanoTime()));
     }
 
     /** Asks about the paths that are watched, and tells those whose paths were left while their entries are still there. */

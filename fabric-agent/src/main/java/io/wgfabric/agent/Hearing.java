@@ -35,6 +35,7 @@ final class Hearing implements AutoCloseable {
     private volatile @Nullable String removedBecause;
     private volatile @Nullable String quarantined;
     private volatile boolean waiting;
+    private volatile Runnable onStream = () -> {};
 
     /** @param news called when there is another configuration to use, or none any more */
     Hearing(NodeId node, NetmapGuard guard, ControlClient client, CertificateRenewal renewal, Runnable news) {
@@ -113,6 +114,16 @@ final class Hearing implements AutoCloseable {
         return watch.opened();
     }
 
+    /** Returns the number of the watch stream that is open now, counted from 1; 0 if none is open. */
+    long stream() {
+        return watch.stream();
+    }
+
+    /** @param listener runs when a watch stream was opened */
+    void onStream(Runnable listener) {
+        onStream = listener;
+    }
+
     /** Whether this node shall have no tunnels until it is let in again. */
     boolean isQuarantined() {
         return quarantined != null;
@@ -153,6 +164,11 @@ final class Hearing implements AutoCloseable {
         @Override
         public String query() {
             return guard.query(isQuarantined() || waiting);
+        }
+
+        @Override
+        public void opened() {
+            onStream.run();
         }
 
         @Override

@@ -89,6 +89,15 @@ public final class HostMemory {
         store.write(NAMED, new Named(on));
     }
 
+    /** Returns a number that is another one after the administrator has chosen an exit node, networks or names. */
+    long choices() {
+        long changed = 0;
+        for (String file : List.of(EXIT, OFFERED, NAMED)) {
+            changed += store.folder().resolve(file).toFile().lastModified();
+        }
+        return changed;
+    }
+
     /** Returns why this node has no tunnels now though it is a member; empty if it has them. */
     Optional<String> outside() throws IOException {
         try {

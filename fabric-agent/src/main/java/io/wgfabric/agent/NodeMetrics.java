@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param vitals {@link Vitals#NONE} while the node has no tunnels
  * @param carried the bytes that its pairs carried since the agent started
  * @param configured when it got its newest configuration
- * @param heard when a manager last took a heartbeat
+ * @param heard when a manager last heard this node
  * @param refused how many configurations were refused
  * @param rotations how often its main key was changed
  * @param streams how many watch streams were opened
@@ -60,7 +60,7 @@ record NodeMetrics(
                 applied.revision().number());
         moment(out, "configuration", "When the newest configuration came", configured);
         one(out, "configuration_refusals_total", COUNTER, "Configurations that were not believed", refused);
-        moment(out, "heard", "When a manager last took a heartbeat", heard);
+        moment(out, "heard", "When a manager last heard this node", heard);
         one(out, "streams_total", COUNTER, "Watch streams that were opened; all but the first are reconnects", streams);
         one(out, "rotations_total", COUNTER, "Changes of the node's WireGuard keys", rotations);
         moment(out, "certificate_expiry", "When the node's certificate expires", certificateExpires);

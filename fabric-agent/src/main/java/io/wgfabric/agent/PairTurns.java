@@ -15,19 +15,22 @@ import java.util.Objects;
  * for a manager that has missed something. Managers let the ages of handshakes grow by themselves. Confined to one thread.
  */
 final class PairTurns {
-    /** The heartbeats in which all pairs have their turn, unless they are too many; managers wait twice as long. */
+    /** The heartbeats in which all pairs have their turn, unless they are too many. */
     static final int ROUND = 4;
 
     private Map<NodeId, PairReport> told = new HashMap<>();
     private int at;
 
-    /** @param all in an order that stays */
-    List<PairReport> next(List<PairReport> all) {
+    /**
+     * @param all in an order that stays
+     * @param rested whether heartbeats were left out before this one; it then stands for a whole round
+     */
+    List<PairReport> next(List<PairReport> all, boolean rested) {
         int size = all.size();
         int from = size == 0 ? 0 : at % size;
         List<PairReport> inTurn = new ArrayList<>(all);
         Collections.rotate(inTurn, -from);
-        int turn = (size + ROUND - 1) / ROUND;
+        int turn = rested ? size : (size + ROUND - 1) / ROUND;
         List<PairReport> next = new ArrayList<>(inTurn.subList(0, turn));
         inTurn.subList(turn, size).stream().filter(this::isNews).forEach(next::add);
         if (next.size() > Heartbeat.MAX_PAIRS) {

@@ -21,6 +21,7 @@ import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.Devices.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.core.wire.Version;
 import java.io.IOException;
@@ -49,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reporting {
     private static final Logger LOGGER = System.getLogger(Reporting.class.getName());
+
+    private static final String PATH = "/v1/heartbeat";
 
     /** The pause until the next heartbeat while the address of this node is not settled and others need it. */
     private static final Duration SOON = Duration.ofMillis(500);
@@ -103,7 +106,7 @@ final class Reporting {
     private volatile String open = "";
 
     /**
-     * The time of the last heartbeat that a manager took; null before the first. Written by the talking thread alone.
+     * The last time at which a manager knew that this node is there; null before the first heartbeat. Written by the talking thread alone.
      */
     private volatile @Nullable Instant heard;
 
@@ -114,6 +117,7 @@ final class Reporting {
     private final Whereabouts whereabouts = new Whereabouts();
 
     private final PairTurns turns = new PairTurns();
+    private final Beats beats = new Beats();
 
     /**
      * Whether heartbeats report single pairs. That ends when a manager refuses one: older software cannot read them.
@@ -131,7 +135,6 @@ final class Reporting {
     private boolean sighted;
 
     private boolean saidAlone;
-    private int beats;
     private boolean again;
 
     /**
@@ -167,14 +170,23 @@ final class Reporting {
 
     void start() {
         long period = Presence.HEARTBEAT.toMillis();
-        ScheduledFuture<?> unused = talking.scheduleWithFixedDelay(this::heartbeat, 0, period, TimeUnit.MILLISECONDS);
+        ScheduledFuture<?> unused = talking.scheduleWithFixedDelay(() -> talk(true), 0, period, TimeUnit.MILLISECONDS);
+    }
+
+    /** Ends a rest at once, since the new stream may lead to a manager that has not heard this node. */
+    void streamOpened() {
+        talking.execute(() -> {
+            if (beats.isResting()) {
+                heartbeat();
+            }
+        });
     }
 
     Convergence progress() {
         return progress;
     }
 
-    /** Returns when a manager last took a heartbeat; null if none did since this process started. */
+    /** Returns when a manager last heard this node, by a heartbeat or by its stream; null if none did yet. */
     @Nullable Instant heard() {
         return heard;
     }
@@ -248,40 +260,31 @@ final class Reporting {
     }
 
     private void heartbeat() {
+        talk(false);
+    }
+
+    /** @param regular whether nothing but the time asks for this heartbeat, so that it may be left out */
+    private void talk(boolean regular) {
         if (talking.isShutdown() || hearing.removedBecause() != null) {
             return;
         }
         try {
-            Netmap current = hearing.netmap();
-            if (current != null && (addresses == null || beats % SOMETIMES == 0)) {
-                addresses = null;
-                networks.look(current.pools());
-            }
-            if (current != null && beats % RARELY == 0) {
-                networks.lookForStrays(current, identity.node());
-            }
-            routing.resolve(client.managers());
             if (renewal.look()) {
                 hearing.reopen();
             }
+            if (regular && beats.skip(hearing.stream(), this::news)) {
+                heard = clock.instant();
+                return;
+            }
+            lookAround();
             if (hearing.isQuarantined()) {
                 // No manager takes its heartbeats. The watch tells when the node is let in again.
                 return;
             }
             askForKeys();
-            Heartbeat heartbeat = beat();
-            if (beats % SECOND_OPINION == SECOND_OPINION - 1) {
-                client.tellAnother(beats / TURN, "/v1/heartbeat", heartbeat, ANSWER);
-            }
-            beats++;
-            String answer = client.call("POST", "/v1/heartbeat", heartbeat, String.class, ANSWER);
-            heard = clock.instant();
-            if (saidAlone) {
-                LOGGER.log(Level.INFO, "a manager answers again");
-            }
-            saidAlone = false;
-            hear(client.managers().get(0), answer);
-            reportReach();
+            boolean stun = beats.isLastOf(RARELY);
+            send();
+            reportReach(stun);
             if (gateway.lacksKeys()) {
                 gateway.learn(client.call(
                         "GET", "/v1/nodes/" + identity.node() + "/gateway-keys", null, GatewayKeys.class, ANSWER));
@@ -301,8 +304,63 @@ final class Reporting {
         }
     }
 
+    private void lookAround() {
+        Netmap current = hearing.netmap();
+        if (current != null && (addresses == null || beats.isOneIn(SOMETIMES))) {
+            addresses = null;
+            networks.look(current.pools());
+        }
+        if (current != null && beats.isOneIn(RARELY)) {
+            networks.lookForStrays(current, identity.node());
+        }
+        routing.resolve(client.managers());
+    }
+
+    private void send() {
+        long stream = hearing.stream();
+        // This is made first: what changes while the heartbeat is made counts as news the next time.
+        Heartbeat news = mayRest() ? news() : null;
+        Heartbeat heartbeat = beat();
+        if (beats.isLastOf(SECOND_OPINION)) {
+            client.tellAnother(beats.count() / TURN, PATH, heartbeat, ANSWER);
+        }
+        beats.send();
+        String answer = client.call("POST", news == null ? PATH : PATH + "?rest=true", heartbeat, String.class, ANSWER);
+        heard = clock.instant();
+        if (saidAlone) {
+            LOGGER.log(Level.INFO, "a manager answers again");
+        }
+        saidAlone = false;
+        if (hear(client.managers().get(0), answer) && news != null) {
+            beats.rest(stream, news);
+        }
+    }
+
+    /** Whether this node can do without the answers to its heartbeats; one behind a NAT learns its endpoint from them. */
+    private boolean mayRest() {
+        Netmap.Member self = hearing.self();
+        return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.lacksKeys();
+    }
+
+    /** Returns a heartbeat without its counters and ages, which change all the time. */
+    private Heartbeat news() {
+        Convergence now = progress;
+        return beat(
+                now,
+                null,
+                now.vitals().pairs().stream()
+                        .filter(pair -> pair.via() != null)
+                        .limit(Heartbeat.MAX_PAIRS)
+                        .toList());
+    }
+
     private Heartbeat beat() {
         Convergence now = progress;
+        List<PairReport> pairs = now.vitals().pairs();
+        return beat(now, now.vitals().traffic(), ofPairs ? turns.next(pairs, beats.isResting()) : null);
+    }
+
+    private Heartbeat beat(Convergence now, Heartbeat.@Nullable Traffic traffic, @Nullable List<PairReport> pairs) {
         VerifiedNetmap have = hearing.verified();
         String why = open;
         return new Heartbeat(
@@ -312,12 +370,12 @@ final class Reporting {
                 Version.text(),
                 backend.get(),
                 now.vitals().livePeers(),
-                now.vitals().traffic(),
+                traffic,
                 renewal.authority(),
                 have != null && have.edition().equals(now.applied()) ? have.digest() : null,
                 hearing.refused(),
                 now.awaited(),
-                ofPairs ? turns.next(now.vitals().pairs()) : null,
+                pairs,
                 why.isEmpty() ? null : why.substring(0, Math.min(why.length(), Heartbeat.MAX_REASON)),
                 duty == null ? null : new Heartbeat.Carrying(SiteLines.unreachable(duty.networks()), gateway.report()));
     }
@@ -334,8 +392,12 @@ final class Reporting {
         }
     }
 
-    /** Reports the endpoints of a peer if they have changed; a manager's own process reports those of a manager. */
-    private void reportReach() throws IOException {
+    /**
+     * Reports the endpoints of a peer if they have changed; a manager's own process reports those of a manager.
+     *
+     * @param stun whether to ask by STUN first
+     */
+    private void reportReach(boolean stun) throws IOException {
         Netmap.Member self = hearing.self();
         if (self == null || identity.role() != Role.PEER) {
             return;
@@ -343,7 +405,7 @@ final class Reporting {
         List<Address> own = addresses == null ? Reach.addresses(identity.advertise(), client.managers()) : addresses;
         addresses = own;
         whereabouts.retain(client.managers());
-        if (!sighted && beats % RARELY == 0) {
+        if (stun && !sighted) {
             askStun(client.managers().get(0));
         }
         whereabouts.another(client.managers(), own).ifPresent(this::askAnother);
@@ -384,22 +446,24 @@ final class Reporting {
 
     private void askAnother(String manager) {
         try {
-            hear(manager, client.callAt(manager, "POST", "/v1/heartbeat", beat(), String.class, ANSWER));
+            var unused = hear(manager, client.callAt(manager, "POST", PATH, beat(), String.class, ANSWER));
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "not asked where this node is: {0}", e.getMessage());
         }
     }
 
-    /** Takes in the answer to a heartbeat. Managers of the first release give an empty one. */
-    private void hear(String manager, String answer) {
-        if (!answer.isBlank()) {
-            HeartbeatAnswer read = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
-            duty = read.duty();
-            gateway.call(duty == null ? List.of() : duty.calls());
-            Endpoint seen = read.seen();
-            sighted |= seen != null;
-            whereabouts.seen(manager, seen);
+    /** Takes in the answer to a heartbeat, and returns whether it allows rest. Managers of the first release give an empty one. */
+    private boolean hear(String manager, String answer) {
+        if (answer.isBlank()) {
+            return false;
         }
+        HeartbeatAnswer read = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
+        duty = read.duty();
+        gateway.call(duty == null ? List.of() : duty.calls());
+        Endpoint seen = read.seen();
+        sighted |= seen != null;
+        whereabouts.seen(manager, seen);
+        return Boolean.TRUE.equals(read.rest());
     }
 
     /**

@@ -47,6 +47,9 @@ final class Watch implements AutoCloseable {
         /** Returns a query that says what the node has already, so that it is told only what follows; may be empty. */
         String query();
 
+        /** Hears that a manager has opened a stream. */
+        void opened();
+
         /**
          * Takes a configuration as a manager sent it, not verified yet.
          *
@@ -122,6 +125,11 @@ final class Watch implements AutoCloseable {
         return opened.get();
     }
 
+    /** Returns the number of the stream that is open now, counted from 1; 0 if none is open. */
+    long stream() {
+        return open == null ? 0 : opened.get();
+    }
+
     private void run() {
         Duration pause = MIN_PAUSE;
         while (!closed) {
@@ -130,6 +138,7 @@ final class Watch implements AutoCloseable {
                 lastLineNanos = System.nanoTime();
                 open = stream;
                 opened.incrementAndGet();
+                listener.opened();
                 Duration before = pause;
                 pause = MIN_PAUSE;
                 if (!read(stream)) {

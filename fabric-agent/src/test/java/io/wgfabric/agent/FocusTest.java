@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.wireguard.Packets;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeEndpoints;
@@ -22,11 +23,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the entries that an agent looks at for a change. Nodes join in the order of their numbers. */
@@ -34,7 +37,8 @@ class FocusTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int HUBS = 3;
 
-    private final Focus focus = new Focus();
+    private Optional<Focus.Signs> signs = Optional.empty();
+    private final Focus focus = new Focus(() -> signs);
     private final Member self = member(5, null);
     private final List<Member> members = new ArrayList<>();
     private int mtu = 1420;
@@ -68,7 +72,7 @@ class FocusTest {
     private Focus.@Nullable Part next(NodeId... restless) {
         members.sort(Comparator.comparing(Member::id));
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
-        Focus.Part part = focus.next(netmap, self, Set.of(restless), now);
+        Focus.Part part = focus.next(netmap, self, Set.of(restless), Set.of(), now);
         focus.settle(netmap);
         return part;
     }
@@ -147,7 +151,65 @@ class FocusTest {
         settleAmong(10);
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
 
-        assertTrue(focus.next(netmap, self, Set.of(), now) != null);
-        assertNull(focus.next(netmap, self, Set.of(), now));
+        assertTrue(focus.next(netmap, self, Set.of(), Set.of(), now) != null);
+        assertNull(focus.next(netmap, self, Set.of(), Set.of(), now));
+    }
+
+    private void count(long received, long sent, long bytes) {
+        signs = Optional.of(new Focus.Signs(new Packets(received, sent, bytes), 0));
+    }
+
+    private Netmap restAmong(int size) {
+        count(7, 9, 1_000);
+        IntStream.rangeClosed(1, size).forEach(number -> members.add(member(number, null)));
+        Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
+        assertNull(round(netmap));
+        return netmap;
+    }
+
+    private Focus.@Nullable Part round(Netmap netmap, NodeId... unmet) {
+        now += Pace.REPAIR.toNanos();
+        Focus.Part part = focus.next(netmap, self, Set.of(), Set.of(unmet), now);
+        focus.settle(netmap);
+        return part;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 12", "33, 3", "100, 2", "1000, 2"})
+    void atRestALargerMeshIsReadLessOften(int size, int inAMinute) {
+        Netmap netmap = restAmong(size);
+        int read = 0;
+        for (int round = 1; round <= 12; round++) {
+            count(7 + round, 9 + round, 1_000 + 88 * round);
+            Focus.Part part = round(netmap);
+            read += part == null || !part.idle() ? 1 : 0;
+        }
+        assertEquals(inAMinute, read);
+    }
+
+    @Test
+    void trafficOrAChoiceOfTheHostEndsTheRest() {
+        Netmap netmap = restAmong(100);
+        count(7, 10, 1_060);
+        assertNull(round(netmap), "a packet got no answer");
+        count(107, 110, 1_061 + 100 * Focus.ECHO_BYTES);
+        assertNull(round(netmap), "two nodes talk");
+        count(0, 3, 0);
+        assertNull(round(netmap), "the interface is a new one");
+        signs = Optional.of(new Focus.Signs(new Packets(0, 3, 0), 1));
+        assertNull(round(netmap), "the administrator has chosen an exit node");
+        assertTrue(Objects.requireNonNull(round(netmap)).idle());
+        signs = Optional.empty();
+        assertNull(round(netmap), "changes may go unheard");
+    }
+
+    @Test
+    void aPairWithoutASessionIsComparedInEachRound_butNotWithEachChange() {
+        Netmap netmap = restAmong(100);
+        assertEquals(
+                List.of(member(70, null)),
+                Objects.requireNonNull(round(netmap, NodeId.of(70))).mended().members());
+        assertTrue(Objects.requireNonNull(focus.next(netmap, self, Set.of(), Set.of(NodeId.of(70)), now + SECOND))
+                .idle());
     }
 }

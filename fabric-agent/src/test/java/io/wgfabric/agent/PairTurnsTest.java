@@ -26,19 +26,20 @@ class PairTurnsTest {
     void fewPairsAreToldAtOnce_andThenOnlyThoseThatChangeOrHaveTheirTurn() {
         PairTurns turns = new PairTurns();
         List<PairReport> all = new ArrayList<>(pairs(Heartbeat.MAX_PAIRS));
-        assertEquals(all, turns.next(all));
+        assertEquals(all, turns.next(all, false));
 
         all.set(20, PairReport.direct(NodeId.of(20), 25L));
-        assertEquals(all.subList(8, 16), turns.next(all), "a handshake that grows older is no news");
+        assertEquals(all.subList(8, 16), turns.next(all, false), "a handshake that grows older is no news");
 
         all.set(1, PairReport.relayed(NodeId.of(1), NodeId.of(2)));
         all.set(5, PairReport.direct(NodeId.of(5), 0L));
         all.set(6, PairReport.direct(NodeId.of(6), null));
         List<PairReport> expected = new ArrayList<>(all.subList(16, 24));
         expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
-        assertEquals(expected, turns.next(all));
-        assertEquals(all.subList(24, 32), turns.next(all));
-        assertEquals(List.of(), turns.next(List.of()));
+        assertEquals(expected, turns.next(all, false));
+        assertEquals(all.subList(24, 32), turns.next(all, false));
+        assertEquals(all, turns.next(all, true), "after a rest all have their turn");
+        assertEquals(List.of(), turns.next(List.of(), false));
     }
 
     @ParameterizedTest
@@ -49,7 +50,7 @@ class PairTurnsTest {
         for (int beats : List.of(fewest, Math.max(fewest, PairTurns.ROUND), Math.max(fewest, PairTurns.ROUND))) {
             Set<PairReport> told = new HashSet<>();
             for (int beat = 0; beat < beats; beat++) {
-                List<PairReport> part = turns.next(pairs(count));
+                List<PairReport> part = turns.next(pairs(count), false);
                 assertTrue(part.size() <= Heartbeat.MAX_PAIRS);
                 told.addAll(part);
             }
@@ -60,11 +61,11 @@ class PairTurnsTest {
     @Test
     void meshThatHasBecomeSmallerGoesOn() {
         PairTurns turns = new PairTurns();
-        turns.next(pairs(500));
-        turns.next(pairs(500));
+        turns.next(pairs(500), false);
+        turns.next(pairs(500), false);
         Set<PairReport> told = new HashSet<>();
         for (int beat = 0; beat < PairTurns.ROUND; beat++) {
-            told.addAll(turns.next(pairs(40)));
+            told.addAll(turns.next(pairs(40), false));
         }
         assertEquals(40, told.size());
     }

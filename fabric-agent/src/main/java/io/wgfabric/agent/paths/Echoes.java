@@ -49,8 +49,8 @@ public final class Echoes implements AutoCloseable {
     private final Map<NodeId, Echo> found = new ConcurrentHashMap<>();
     private final Map<NodeId, Doubt> doubts = new ConcurrentHashMap<>();
     private final Set<NodeId> underWay = ConcurrentHashMap.newKeySet();
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            THREADS, THREADS, EVERY.toMillis() * 4, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(QUEUE), task -> {
+    private final ThreadPoolExecutor threads =
+            new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(QUEUE), task -> {
                 Thread thread = new Thread(task, "fabric-echo");
                 thread.setDaemon(true);
                 return thread;

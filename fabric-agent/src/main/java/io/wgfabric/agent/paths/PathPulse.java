@@ -129,8 +129,11 @@ final class PathPulse {
         if (isTalking(now)) {
             return isSilentFor(SILENCE_IN_TALK, now);
         }
+        return isSilentFor(sent - sentBefore > SIGN_OF_LIFE ? ANSWER : atRest(nodes), now);
+    }
+
+    static Duration atRest(int nodes) {
         Duration many = EACH.multipliedBy(nodes);
-        Duration rest = many.compareTo(AT_REST) > 0 ? many : AT_REST;
-        return isSilentFor(sent - sentBefore > SIGN_OF_LIFE ? ANSWER : rest, now);
+        return many.compareTo(AT_REST) > 0 ? many : AT_REST;
     }
 }

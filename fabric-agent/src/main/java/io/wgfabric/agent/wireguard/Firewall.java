@@ -3,6 +3,7 @@ package io.wgfabric.agent.wireguard;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Firewall {
     private static final Logger LOGGER = System.getLogger(Firewall.class.getName());
     private static final String NFT = "nft";
+
+    /** The time after which a table is compared although no change was heard of. */
+    private static final long LIMIT_NANOS = Duration.ofSeconds(30).toNanos();
 
     private final Commands commands;
     private final AtomicLong heard = new AtomicLong();
@@ -90,7 +94,7 @@ public final class Firewall {
     }
 
     /**
-     * Brings rules into force as {@link #keep} does, if they may be missing for half a minute: they need no program
+     * Brings rules into force as {@link #keep} does, if they may be missing for a minute: they need no program
      * that listens.
      */
     String keepLoosely(String table, String rules) {
@@ -103,7 +107,7 @@ public final class Firewall {
         String name = "rules " + Integer.toHexString(rules.hashCode());
         boolean there = false;
         if (last != null && last.rules().equals(rules)) {
-            if (last.heard() == mark && now - last.nanos() < LinkMemory.LIMIT_NANOS) {
+            if (last.heard() == mark && now - last.nanos() < LIMIT_NANOS) {
                 return last.problem();
             }
             there = read(table).contains(name);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LinkMemory {
     /** The time after which a result is not believed any more, should a change ever go unheard. */
-    static final long LIMIT_NANOS = Duration.ofSeconds(30).toNanos();
+    static final long LIMIT_NANOS = Duration.ofMinutes(5).toNanos();
 
     /** The number of looks from which on there is a watch: a command that looks once or twice has no use for one. */
     private static final int LOOKS_BEFORE_WATCHING = 3;

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +109,11 @@ abstract sealed class LinkTunnel implements Tunnel permits KernelTunnel, Userspa
     @Override
     public final ActualNetwork read(Set<PublicKey> peers) {
         return read(memory.look(), peers);
+    }
+
+    @Override
+    public final Optional<Packets> packets() {
+        return watch.markOfWays() == LinkWatch.DEAF ? Optional.empty() : Packets.of(names.get(ActualNetwork.MAIN));
     }
 
     /** Takes a look that was just made for the first one, and throws if an interface is somebody else's. */

@@ -2,6 +2,7 @@ package io.wgfabric.agent.wireguard;
 
 import io.wgfabric.api.PublicKey;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -26,6 +27,14 @@ public interface Tunnel {
     /** Reads as {@link #read()} does, but only the peers with these keys, which may cost less. */
     default ActualNetwork read(Set<PublicKey> peers) {
         return read().only(peers);
+    }
+
+    /**
+     * Returns the counters of the main plane's interface, by which a node at rest finds that it need not {@link #read}.
+     * Empty if they are not known, or if {@link #onChange} tells nothing now.
+     */
+    default Optional<Packets> packets() {
+        return Optional.empty();
     }
 
     /**

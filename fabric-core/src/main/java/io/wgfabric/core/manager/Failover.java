@@ -54,6 +54,13 @@ public final class Failover {
         this.presence = presence;
     }
 
+    /** Returns whether a node has a {@linkplain #dutyOf duty}, or may get one without doing anything itself. */
+    public static boolean mayGetDuty(Node node) {
+        return node.isGateway()
+                || !node.routes().offered().isEmpty()
+                || !node.routes().approved().isEmpty();
+    }
+
     /**
      * Returns what a node is asked to watch; null for nothing.
      *

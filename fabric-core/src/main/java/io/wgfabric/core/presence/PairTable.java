@@ -21,9 +21,7 @@ final class PairTable {
     /** The greatest number of nodes; others are left out, so that the table takes at most 27 MB. */
     static final int MAX_NODES = 1_500;
 
-    /** The number of turns that a pair may miss before what was said of it is out of date; and then some seconds. */
-    private static final int TURNS = 3;
-
+    /** The seconds by which the turn of a pair may be late, before what was said of it is out of date. */
     private static final int MORE_SECONDS = 30;
 
     private static final int NOTHING = Integer.MIN_VALUE;
@@ -49,8 +47,8 @@ final class PairTable {
         /** Returns the time before which no report counts: the pair's turn would have come since. */
         long oldest() {
             long pairs = Arrays.stream(told).filter(at -> at != NOTHING).count();
-            long beats = TURNS * (1 + pairs / Heartbeat.MAX_PAIRS);
-            return (long) newest - MORE_SECONDS - beats * Presence.HEARTBEAT.toSeconds();
+            long beats = 1 + pairs / Heartbeat.MAX_PAIRS;
+            return (long) newest - MORE_SECONDS - beats * Presence.HEARTBEAT_AT_REST.toSeconds();
         }
 
         void forget(int number) {

@@ -26,8 +26,14 @@ import tools.jackson.core.type.TypeReference;
  * times, so that managers whose clocks differ agree. Thread-safe.
  */
 public final class Presence {
-    /** The time between two heartbeats of a node: sending them is most of what an agent at rest does. */
+    /** The time between two signs of life of a node: its heartbeats, or the answers of its watch stream. */
     public static final Duration HEARTBEAT = Duration.ofSeconds(5);
+
+    /**
+     * The time between two heartbeats of a node at rest, whose watch stream shows that it is there. It is shorter than
+     * the 30 s after which a manager closes an idle connection.
+     */
+    public static final Duration HEARTBEAT_AT_REST = HEARTBEAT.multipliedBy(5);
     /** The time without a heartbeat after which a node is suspect. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
     /** The time without a heartbeat after which a node is offline: a pulled cable shows everywhere within 15 s. */
@@ -180,6 +186,20 @@ public final class Presence {
         if (said != null && !said.isEmpty()) {
             pairs.heard(node, now, said, this::isKnown);
             untoldPairs.put(node, new SaidPairs(now, said));
+        }
+    }
+
+    /**
+     * Takes a sign of life that is no heartbeat: what the node said last is still true.
+     *
+     * @param ago the time since the node was known to be there
+     */
+    public void confirm(NodeId node, Duration ago) {
+        Instant at = clock.instant().minus(ago);
+        Sighting renewed = sightings.computeIfPresent(
+                node, (id, last) -> Sighting.merged(last, new Sighting(at, at, null, last.from(), last.heartbeat())));
+        if (renewed != null) {
+            untold.put(node, renewed);
         }
     }
 

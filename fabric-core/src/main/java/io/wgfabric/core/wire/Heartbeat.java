@@ -60,8 +60,7 @@ public record Heartbeat(
     public static final int MAX_AWAITED = 64;
 
     /**
-     * The greatest length of {@link #pairs}, so that a heartbeat stays small; of a thousand pairs each is told every
-     * hundred seconds.
+     * The greatest length of {@link #pairs}, so that a heartbeat stays small.
      */
     public static final int MAX_PAIRS = 32;
 

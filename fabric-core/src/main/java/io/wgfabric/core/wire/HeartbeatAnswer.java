@@ -12,9 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param seen the endpoint of the node's WireGuard on the main plane, as this manager's own one sees it; null if the
  *     two have no session
  * @param duty null for a node whose work no other one would take over
+ * @param rest whether the node's watch stream now shows this manager that the node is there, so that it may leave out
+ *     heartbeats that say nothing new; null if the node did not ask for that
  */
 public record HeartbeatAnswer(
-        @Nullable Endpoint seen, @Nullable Duty duty) {
+        @Nullable Endpoint seen,
+        @Nullable Duty duty,
+        @Nullable Boolean rest) {
     /**
      * Asks a node for a heartbeat each second, with {@link Heartbeat.Carrying}.
      *

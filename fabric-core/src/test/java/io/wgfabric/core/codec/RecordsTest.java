@@ -70,8 +70,8 @@ class RecordsTest {
                 0L,
                 List.of(GoldenValues.NODE),
                 List.of(new PairReport(GoldenValues.NODE, 12L, null))));
-        values.add(new HeartbeatAnswer(Endpoint.parse("[2001:db8::1]:51820"), null));
-        values.add(new HeartbeatAnswer(null, new HeartbeatAnswer.Duty(List.of(), List.of())));
+        values.add(new HeartbeatAnswer(Endpoint.parse("[2001:db8::1]:51820"), null, true));
+        values.add(new HeartbeatAnswer(null, new HeartbeatAnswer.Duty(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenValues.bytes(5, 5)));
         values.add(new CertificateAnswer(GoldenValues.bytes(5, 6), List.of(AUTHORITY)));
         values.add(new PresharedKeyRequest(List.of(pair)));

@@ -10,6 +10,7 @@ import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PresenceTest {
@@ -31,6 +32,24 @@ class PresenceTest {
         assertEquals(Presence.Status.SUSPECT, presence.status(NODE));
         now = now.plus(Presence.OFFLINE_AFTER);
         assertEquals(Presence.Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void aSignOfLifeKeepsWhatANodeSaid_andIsPassedOn() {
+        presence.confirm(NODE, Duration.ZERO);
+        assertEquals(Optional.empty(), presence.last(NODE), "nothing was said yet");
+        presence.heard(NODE, "192.0.2.7", heartbeat(7));
+        presence.tell(new ForwardingLog(new InProcessLog(), datagram -> {}));
+        Instant first = now;
+        now = now.plusSeconds(10);
+        presence.confirm(NODE, Duration.ofSeconds(1));
+        presence.confirm(NODE, Duration.ofSeconds(5));
+        Presence other = new Presence(clock);
+        presence.tell(new ForwardingLog(new InProcessLog(), datagram -> other.told("m1", datagram)));
+
+        assertEquals(
+                new Presence.Sighting(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
+                other.last(NODE).orElseThrow());
     }
 
     @Test

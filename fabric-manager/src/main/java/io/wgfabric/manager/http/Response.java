@@ -2,6 +2,7 @@ package io.wgfabric.manager.http;
 
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,16 @@ public record Response(
 
         /** Sets who hears that the client has gone. A server that cannot tell lets the next write fail. */
         default void onGone(Consumer<Throwable> listener) {}
+
+        /**
+         * Asks the client for a sign of life that its HTTP library gives by itself (PING, RFC 9113 section 6.7). Where a
+         * server cannot do that, nodes send heartbeats instead.
+         *
+         * @return tells whether anything has come from the client since; never true if nothing was asked
+         */
+        default BooleanSupplier probe() {
+            return () -> false;
+        }
     }
 
     /** Leaves out the body, which may have secrets. */

@@ -3,6 +3,7 @@ package io.wgfabric.manager.rest;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,11 @@ public final class Crowd<T> {
                 || strangers
                 || byOwner.containsKey(owner)
                 || most().getValue().size() > 1;
+    }
+
+    /** Returns the guests of an owner. */
+    synchronized List<T> of(String owner) {
+        return List.copyOf(byOwner.getOrDefault(owner, Set.of()));
     }
 
     /** Removes a guest; does nothing if it has left already. */

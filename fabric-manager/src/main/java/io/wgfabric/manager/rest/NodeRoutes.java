@@ -60,9 +60,11 @@ final class NodeRoutes {
 
     private final Core core;
     private final Answers answers;
+    private final WatchHub hub;
     private final SourceLimit changes = new SourceLimit(System::nanoTime, CHANGES, CHANGES_PER_SECOND);
 
-    NodeRoutes(Core core, Answers answers) {
+    NodeRoutes(Core core, Answers answers, WatchHub hub) {
+        this.hub = hub;
         this.core = core;
         this.answers = answers;
     }
@@ -123,6 +125,8 @@ final class NodeRoutes {
     void heartbeat(Exchange exchange) {
         Endpoint seen = null;
         HeartbeatAnswer.Duty duty = null;
+        boolean asked = Answers.flag(exchange, "rest");
+        boolean rests = false;
         if (exchange.caller() instanceof Caller.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = Answers.body(exchange, Heartbeat.class);
@@ -142,8 +146,10 @@ final class NodeRoutes {
             if (member.node().isActive()) {
                 core.compare(node, heartbeat, true);
             }
+            // A router or a gateway hears of a duty only by the answer to a heartbeat.
+            rests = hub.heartbeat(node, asked && !Failover.mayGetDuty(member.node()));
         }
-        Answers.json(exchange, 200, new HeartbeatAnswer(seen, duty));
+        Answers.json(exchange, 200, new HeartbeatAnswer(seen, duty, asked ? rests : null));
     }
 
     void publishKey(Exchange exchange) {

@@ -73,7 +73,7 @@ final class Routes {
         Answers answers = new Answers(core.fabric());
         watches = new WatchRoute(hub, metrics);
         this.metrics = metrics;
-        nodes = new NodeRoutes(core, answers);
+        nodes = new NodeRoutes(core, answers, hub);
         tokens = new TokenRoutes(core, answers);
         status = new StatusRoutes(core, answers);
         addresses = new AddressRoutes(core, answers);
@@ -113,6 +113,7 @@ final class Routes {
                         .givesOther("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .does("Says that the node is there, and asks where it is seen.")
+                        .query("rest", boolean.class, "Asks to leave out heartbeats while its watch stream answers.")
                         .takes(Heartbeat.class)
                         .gives(HeartbeatAnswer.class)
                         .unkeyed(),

@@ -161,6 +161,20 @@ final class WatchHub implements AutoCloseable {
         return places.hasRoom(node.text());
     }
 
+    /**
+     * Notes a heartbeat of a node.
+     *
+     * @param rests whether the node's streams shall be {@linkplain Probes probed} from now on
+     * @return whether one of them shows that the node is there
+     */
+    boolean heartbeat(NodeId node, boolean rests) {
+        boolean answers = false;
+        for (Watcher watcher : places.of(node.text())) {
+            answers |= watcher.probes().heartbeat(rests, System.nanoTime());
+        }
+        return answers;
+    }
+
     /** Begins to serve a watcher, with the configuration as it is now. */
     void add(Watcher watcher) {
         Watcher goes = places.enter(watcher.node().text(), watcher);
@@ -342,6 +356,7 @@ final class WatchHub implements AutoCloseable {
                 return;
             }
             Instant now = core.clock().instant();
+            long nanos = System.nanoTime();
             int oldest = core.fabric().view().signing(SigningKey.AUTHORITY).oldest();
             byte[] ping = ping(core.fabric().view());
             for (Watcher watcher : watchers) {
@@ -353,6 +368,7 @@ final class WatchHub implements AutoCloseable {
                     watcher.drop("the client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
                     watcher.ping(ping, PING.toNanos());
+                    watcher.probes().tend(nanos, ago -> core.presence().confirm(watcher.node(), ago));
                 }
             }
         } catch (RuntimeException e) {

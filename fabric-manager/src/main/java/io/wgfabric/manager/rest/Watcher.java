@@ -24,6 +24,7 @@ final class Watcher {
     private final Instant expires;
     private final int authority;
     private final Response.Output output;
+    private final Probes probes;
     private final Executor writers;
     private final LongConsumer onTold;
     private final Consumer<Watcher> onEnd;
@@ -74,6 +75,7 @@ final class Watcher {
         this.expires = expires;
         this.authority = authority;
         this.output = output;
+        probes = new Probes(output::probe);
         this.writers = writers;
         this.onTold = onTold;
         this.onEnd = onEnd;
@@ -81,6 +83,10 @@ final class Watcher {
 
     NodeId node() {
         return node;
+    }
+
+    Probes probes() {
+        return probes;
     }
 
     boolean isExpired(Instant now) {

@@ -10,10 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http2.HTTP2Connection;
+import org.eclipse.jetty.http2.frames.PingFrame;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
 import org.eclipse.jetty.util.Callback;
@@ -175,6 +178,16 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         @Override
         public void onGone(Consumer<Throwable> listener) {
             in.addFailureListener(listener);
+        }
+
+        @Override
+        public BooleanSupplier probe() {
+            if (!(in.getConnectionMetaData().getConnection() instanceof HTTP2Connection connection)) {
+                return Response.Output.super.probe();
+            }
+            long before = connection.getBytesIn();
+            connection.getSession().ping(new PingFrame(false), Callback.NOOP);
+            return () -> connection.getBytesIn() > before;
         }
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.manager.rest;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +12,8 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Json;
@@ -19,7 +22,9 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.Heartbeat;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -345,6 +351,31 @@ class WatchTest {
             assertEquals(
                     manager.core.fabric().view().revision().number(),
                     lines.next("ping").asLong());
+        }
+    }
+
+    @Test
+    void aStreamShowsThatANodeAtRestIsThere() throws Exception {
+        LoneManager.Joined peer = manager.join("resting");
+        Client client = manager.as(peer);
+        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0);
+        Callable<Boolean> rests = () -> client.ask("POST", "/v1/heartbeat?rest=true", heartbeat)
+                .json()
+                .path("rest")
+                .asBoolean();
+        assertFalse(rests.call(), "it has no stream");
+        try (Lines lines = new Lines(client)) {
+            lines.netmap();
+            await().until(rests);
+
+            manager.clock.advance(Presence.OFFLINE_AFTER);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> manager.core.presence().status(peer.id()) == Presence.Status.ONLINE);
+
+            manager.submit(new InternalCommand.OfferRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
+            assertFalse(rests.call(), "a router may get a duty");
+            assertFalse(
+                    client.ask("POST", "/v1/heartbeat", heartbeat).json().has("rest"), "older agents do not know it");
         }
     }
 

@@ -1,0 +1,35 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.api.NodeEndpoints;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The memory of a pair, which one {@link Round} leaves for the next. Confined to one thread. */
+final class Pair {
+    final PathPulse pulse;
+
+    /**
+     * The time at which the direct path died, for a pair of which one end can be reached; null while it is not
+     * given up.
+     */
+    @Nullable Instant fell;
+
+    boolean leftByOther;
+
+    /** The last time at which there was a session, for a pair that shall be direct. */
+    Instant met;
+
+    boolean direct;
+
+    /** Sessions whose handshake is not later than this do not count: their path was dead. */
+    Instant closed = Instant.MIN;
+
+    List<NodeEndpoints> reach = List.of();
+    Instant tried = Instant.MIN;
+
+    Pair(Instant now) {
+        pulse = new PathPulse(now);
+        met = now;
+    }
+}
