@@ -52,8 +52,9 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
     <fabric.test.java/>
-    <!-- The number of processes that run test classes at once. -->
-    <fabric.test.forks>4</fabric.test.forks>
+    <!-- The number of processes that run test classes at once. Each takes seconds to warm up, so only modules
+         whose tests mostly wait have more. -->
+    <fabric.test.forks>2</fabric.test.forks>
     <!-- The name of a jar on the module path. -->
     <module.name>io.wgfabric.unpublished</module.name>
     <!-- Only what is shipped as a program has an SBOM; the libraries have their POMs. -->
@@ -498,7 +499,6 @@
         <configuration>
           <jvm>${fabric.test.java}</jvm>
           <trimStackTrace>false</trimStackTrace>
-          <!-- Tests with several managers mostly wait. -->
           <forkCount>${fabric.test.forks}</forkCount>
           <!-- The packages whose tests wait longest (server, wireguard, world) begin, and the others fill the time. -->
           <runOrder>reversealphabetical</runOrder>

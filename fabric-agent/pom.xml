@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.wgfabric.agent</module.name>
+    <fabric.test.forks>4</fabric.test.forks>
   </properties>
 
   <dependencies>

@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.wgfabric.jgroups</module.name>
+    <fabric.test.forks>4</fabric.test.forks>
     <jgroups.groups/>
     <jgroups.excludedGroups>lines</jgroups.excludedGroups>
   </properties>

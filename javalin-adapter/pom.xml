@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.wgfabric.javalin</module.name>
+    <fabric.test.forks>4</fabric.test.forks>
     <cyclonedx.skip>false</cyclonedx.skip>
   </properties>
 

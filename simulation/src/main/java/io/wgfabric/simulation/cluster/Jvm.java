@@ -6,15 +6,21 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Trees;
-import java.io.File;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.zip.Deflater;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the commands that start Java programs from this process's class path. Thread-safe. */
@@ -34,13 +40,18 @@ public final class Jvm {
     private static final List<String> CLASS_PATH =
             List.of(System.getProperty("java.class.path").split(":", -1));
 
-    /** The jars come first, since Java archives no classes behind a folder of the class path. */
-    private static final String JARS =
-            CLASS_PATH.stream().filter(entry -> entry.endsWith(".jar")).collect(Collectors.joining(":"));
+    private static final List<String> JARS =
+            CLASS_PATH.stream().filter(entry -> entry.endsWith(".jar")).toList();
 
     private static final String FOLDERS = CLASS_PATH.stream()
             .filter(entry -> !entry.isEmpty() && !entry.endsWith(".jar"))
             .collect(Collectors.joining(":"));
+
+    /** The files of a jar's signature (JAR File Specification, "Signed JAR File"). */
+    private static final Pattern SIGNATURE = Pattern.compile("META-INF/[^/]*\\.(SF|DSA|RSA|EC)");
+
+    /** The jars that programs get. They come first, since Java archives no classes behind a folder of the class path. */
+    private static String jars = String.join(":", JARS);
 
     private static @Nullable Path archive;
 
@@ -61,7 +72,7 @@ public final class Jvm {
                         "-XX:ArchiveRelocationMode=0");
         List<String> quiet = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
         return Shell.words(
-                JAVA, shared, quiet, options, "-cp", JARS + ":" + FOLDERS, program.getName(), Shell.words(arguments));
+                JAVA, shared, quiet, options, "-cp", jars + ":" + FOLDERS, program.getName(), Shell.words(arguments));
     }
 
     /** Returns the {@code fabric} command: the launcher if that started this process, else its class. */
@@ -87,13 +98,62 @@ public final class Jvm {
         if (archive != null) {
             return;
         }
-        Path kept = Path.of("target", "classes-%08x.jsa".formatted((JAVA + JARS).hashCode()))
+        Path folder = Path.of("target", "classes-%08x".formatted((JAVA + jars).hashCode()))
                 .toAbsolutePath();
-        long made = kept.toFile().lastModified();
-        if (Stream.of(JARS.split(":", -1)).anyMatch(jar -> new File(jar).lastModified() > made)) {
+        Path kept = folder.resolve("classes.jsa");
+        List<Path> used =
+                JARS.stream().map(jar -> unsigned(Path.of(jar), folder)).toList();
+        jars = used.stream().map(Path::toString).collect(Collectors.joining(":"));
+        if (used.stream().anyMatch(jar -> isOlder(kept, jar))) {
             dump(kept);
         }
         archive = kept;
+    }
+
+    private static boolean isOlder(Path file, Path other) {
+        return file.toFile().lastModified() < other.toFile().lastModified();
+    }
+
+    /**
+     * Returns a jar, or for a signed one its copy without the signature, as the launcher has it: Java checks a signature
+     * at each start, and archives no class that has one.
+     */
+    private static Path unsigned(Path jar, Path folder) {
+        Path copy = folder.resolve(jar.getFileName());
+        try (JarFile from = new JarFile(jar.toFile(), false)) {
+            if (from.stream()
+                    .noneMatch(entry -> SIGNATURE.matcher(entry.getName()).matches())) {
+                return jar;
+            }
+            if (isOlder(copy, jar)) {
+                Path made = Files.createDirectories(folder)
+                        .resolve(ProcessHandle.current().pid() + ".new");
+                copy(from, made);
+                Files.move(made, copy, StandardCopyOption.ATOMIC_MOVE);
+            }
+            return copy;
+        } catch (IOException e) {
+            throw new LabException("no copy of " + jar + " could be kept: " + e.getMessage(), e);
+        }
+    }
+
+    private static void copy(JarFile from, Path file) throws IOException {
+        Manifest withoutDigests = new Manifest();
+        withoutDigests.getMainAttributes().putAll(from.getManifest().getMainAttributes());
+        try (JarOutputStream to =
+                new JarOutputStream(new BufferedOutputStream(Files.newOutputStream(file)), withoutDigests)) {
+            to.setLevel(Deflater.NO_COMPRESSION);
+            for (JarEntry entry : from.stream().toList()) {
+                String name = entry.getName();
+                if (!name.equals(JarFile.MANIFEST_NAME)
+                        && !SIGNATURE.matcher(name).matches()) {
+                    to.putNextEntry(new JarEntry(name));
+                    try (InputStream content = from.getInputStream(entry)) {
+                        content.transferTo(to);
+                    }
+                }
+            }
+        }
     }
 
     private static void dump(Path file) {
@@ -108,7 +168,7 @@ public final class Jvm {
                     "-XX:SharedClassListFile=" + list,
                     "-XX:SharedArchiveFile=" + made,
                     "-cp",
-                    JARS));
+                    jars));
             Files.move(made, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new LabException("no archive of classes could be kept: " + e.getMessage(), e);

@@ -74,6 +74,8 @@ final class RestRelay {
                         .sslContext(tls)
                         .version(HttpClient.Version.HTTP_2)
                         .connectTimeout(CONNECT)
+                        // No task waits for a manager, and waking other threads for them costs more than they do.
+                        .executor(Runnable::run)
                         .build());
     }
 
