@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Focus {
     /** The longest time between two comparisons of all pairs. */
-    static final Duration LONGEST = Duration.ofSeconds(30);
+    private static final Duration LONGEST = Duration.ofSeconds(30);
 
     /** The traffic at rest for each node, in bytes: an echo request of each end, and the answers. */
     static final int ECHO_BYTES = 200;

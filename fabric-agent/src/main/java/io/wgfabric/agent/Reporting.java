@@ -105,9 +105,7 @@ final class Reporting {
      */
     private volatile String open = "";
 
-    /**
-     * The last time at which a manager knew that this node is there; null before the first heartbeat. Written by the talking thread alone.
-     */
+    /** The last time at which a manager heard this node; null before the first. Written by the talking thread alone. */
     private volatile @Nullable Instant heard;
 
     /** Set by the reconciling thread, unset by the talking one. */
@@ -452,7 +450,7 @@ final class Reporting {
         }
     }
 
-    /** Takes in the answer to a heartbeat, and returns whether it allows rest. Managers of the first release give an empty one. */
+    /** Takes in the answer to a heartbeat, and returns whether it allows rest. The first release gives an empty one. */
     private boolean hear(String manager, String answer) {
         if (answer.isBlank()) {
             return false;

@@ -203,10 +203,22 @@ public enum Neighbour {
 
     TAILSCALE_EXIT(
             "the rules that Tailscale's agent sets for an exit node",
-            List.of("iptables"),
+            List.of("iptables", "wg-quick"),
             List.of(),
-            "",
-            TAILSCALE.script + "ip route add default dev tailscale0 table 52"),
+            """
+            umask 077
+            wg genkey >$LAB/server; wg genkey >$LAB/client
+            printf '[Interface]\\nPrivateKey=%s\\nListenPort=51998\\n[Peer]\\nPublicKey=%s\\nAllowedIPs=100.101.102.103/32\\n' \\
+                $(cat $LAB/server) $(wg pubkey <$LAB/client) >$LAB/exit.conf
+            wg-quick up $LAB/exit.conf
+            """,
+            // The tunnel has to lead somewhere, since WireGuard's packets go into it.
+            TAILSCALE.script.replace("ip tuntap add tailscale0 mode tun", "wireguard-go tailscale0") + """
+            wg set tailscale0 private-key $LAB/client fwmark 0x80000 \\
+                peer $(wg pubkey <$LAB/server) endpoint $VPN:51998 allowed-ips 0.0.0.0/0
+            ip route add default dev tailscale0 table 52
+            ping -c 1 -W 5 $WEB
+            """),
     PROVIDER("the provider's network inside 100.64.0.0/10", List.of(), List.of(), "", """
             ip addr add 100.70.1.2/10 dev eth0
             """),
