@@ -223,8 +223,8 @@ final class Gateway {
 
     private Tunnel tunnel(GatewayKeys have) {
         if (tunnel == null) {
-            tunnel = Tunnels.open(
-                    Tunnels.deviceInterface(String.valueOf(identity.interfaceName())),
+            tunnel = Tunnels.openForDevices(
+                    String.valueOf(identity.interfaceName()),
                     Set.of(privateKey(have).publicKey()));
         }
         return tunnel;

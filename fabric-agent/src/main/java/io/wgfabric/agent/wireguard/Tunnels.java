@@ -2,6 +2,9 @@ package io.wgfabric.agent.wireguard;
 
 import io.wgfabric.api.PublicKey;
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -9,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
 /** Opens the tunnel that this system can have: the kernel's WireGuard where there is one, else userspace. */
 public final class Tunnels {
@@ -18,10 +22,11 @@ public final class Tunnels {
     private static final Path ADDRESSES_6 = Path.of("/proc/net/if_inet6");
 
     /**
-     * The program that a host with IPv6 prefers, if it is installed. Newer versions of wireguard-go are faster, but send to
-     * a wrong IPv6 address once they have sent to one of IPv4 (its pull request 135).
+     * The program that a host with IPv6 or with a second address prefers, if it is installed. Newer versions of
+     * wireguard-go are faster, but send to a wrong IPv6 address once they have sent to one of IPv4, and answer from
+     * another address than the one that was asked (docs/DATAPLANE.md).
      */
-    public static final String FOR_IPV6 = "wireguard-go-2022";
+    public static final String OF_2022 = "wireguard-go-2022";
 
     private Tunnels() {}
 
@@ -60,6 +65,7 @@ public final class Tunnels {
      * @param version that program's version, such as {@code v0.0.20230223}; empty if it tells none
      * @param tun whether the device is there that such a program needs
      * @param ipv6 whether this host has an address of IPv6 below the fabric
+     * @param secondary whether one of its interfaces has a second address of IPv4, such as a floating one
      */
     public record Means(
             boolean ip,
@@ -69,7 +75,8 @@ public final class Tunnels {
             boolean userspace,
             String version,
             boolean tun,
-            boolean ipv6) {}
+            boolean ipv6,
+            boolean secondary) {}
 
     /**
      * Finds out what this system has for a tunnel, for a node with this interface or one that might have it. Blocking,
@@ -93,7 +100,8 @@ public final class Tunnels {
                                 .strip()
                         : "",
                 Files.exists(TUN),
-                hasIpv6(interfaceName));
+                hasIpv6(interfaceName),
+                hasSecondary(interfaceName));
     }
 
     private static boolean hasKernel(InterfaceNames names, IpLinks links) {
@@ -124,19 +132,48 @@ public final class Tunnels {
         return names;
     }
 
+    /**
+     * Opens the tunnel for devices as {@link #open(String, Set)} does. Devices know one address of their gateway, which
+     * may float to this host at any time.
+     *
+     * @param interfaceName the interface of the node's main plane
+     */
+    public static Tunnel openForDevices(String interfaceName, Set<PublicKey> ownKeys) {
+        return open(deviceInterface(interfaceName), ownKeys, List.of(), implementation(() -> true));
+    }
+
     /** @param commandPrefix put before each program that is run, such as {@code ip netns exec NAME} */
     public static Tunnel open(String interfaceName, Set<PublicKey> ownKeys, List<String> commandPrefix) {
         return open(interfaceName, ownKeys, commandPrefix, implementation(interfaceName));
     }
 
     private static String implementation(String interfaceName) {
+        return implementation(() -> hasIpv6(interfaceName) || hasSecondary(interfaceName));
+    }
+
+    /** @param older whether {@link #OF_2022} suits better */
+    private static String implementation(BooleanSupplier older) {
         String named = System.getenv(UserspaceTunnel.IMPLEMENTATION_VARIABLE);
         if (named != null && !named.isBlank()) {
             return named;
         }
-        return hasIpv6(interfaceName) && Commands.locate(FOR_IPV6) != null
-                ? FOR_IPV6
+        return Commands.locate(OF_2022) != null && older.getAsBoolean()
+                ? OF_2022
                 : UserspaceTunnel.DEFAULT_IMPLEMENTATION;
+    }
+
+    private static boolean hasSecondary(String interfaceName) {
+        Set<String> own = allInterfaces(interfaceName);
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .filter(link -> !own.contains(link.getName()))
+                    .anyMatch(link -> link.inetAddresses()
+                                    .filter(Inet4Address.class::isInstance)
+                                    .count()
+                            > 1);
+        } catch (SocketException e) {
+            return false;
+        }
     }
 
     private static boolean hasIpv6(String interfaceName) {

@@ -274,7 +274,7 @@ public final class UserspaceTunnel extends LinkTunnel {
      * name of an interface.
      */
     static String version(Commands commands, String implementation) {
-        if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION) && !implementation.equals(Tunnels.FOR_IPV6)) {
+        if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION) && !implementation.equals(Tunnels.OF_2022)) {
             return "";
         }
         String said = commands.run(implementation, "--version").text();

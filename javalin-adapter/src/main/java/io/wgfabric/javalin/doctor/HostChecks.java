@@ -94,17 +94,21 @@ final class HostChecks {
     private static Finding userspace(Tunnels.Means means) {
         boolean known = means.version().matches("v0\\.0\\.\\d{8}");
         boolean old = means.version().compareTo(WITH_OFFLOADS) < 0;
-        if (known && old && !means.ipv6()) {
+        boolean needsOld = means.ipv6() || means.secondary();
+        if (known && old && !needsOld) {
             return warning(
                     "wireguard",
                     "wireguard-go " + means.version() + " carries a fifth of what a newer one does",
                     "on Debian 12 add its backports, 'apt install -t bookworm-backports wireguard-go', and reboot");
         }
-        if (known && !old && means.ipv6()) {
+        if (known && !old && needsOld) {
+            String fault = means.ipv6()
+                    ? " loses packets to peers on IPv6 while it has others on IPv4"
+                    : " answers from this host's first address, also if it was asked at another one";
             return warning(
                     "wireguard",
-                    "wireguard-go " + means.version() + " loses packets to peers on IPv6 while it has others on IPv4",
-                    "modprobe wireguard, or install that of Debian 12 itself under the name " + Tunnels.FOR_IPV6);
+                    "wireguard-go " + means.version() + fault,
+                    "modprobe wireguard, or install that of Debian 12 itself under the name " + Tunnels.OF_2022);
         }
         return ok("wireguard", means.implementation() + " does it, since the kernel has none");
     }

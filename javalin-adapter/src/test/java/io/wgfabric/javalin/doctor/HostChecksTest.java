@@ -68,8 +68,8 @@ class HostChecksTest {
 
     @Test
     void programsThatAreMissingAreNamedWithTheirPackages() {
-        List<Finding> nothing =
-                HostChecks.programs(new Tunnels.Means(false, false, false, "wireguard-go", false, "", false, false));
+        List<Finding> nothing = HostChecks.programs(
+                new Tunnels.Means(false, false, false, "wireguard-go", false, "", false, false, false));
 
         assertTrue(failed(only(nothing, "ip")).endsWith("install the package iproute2"));
         assertTrue(
@@ -80,8 +80,8 @@ class HostChecksTest {
 
     @Test
     void kernelsWireGuardNeedsTheToolAndNoDevice() {
-        List<Finding> kernel =
-                HostChecks.programs(new Tunnels.Means(true, false, true, "wireguard-go", false, "", false, false));
+        List<Finding> kernel = HostChecks.programs(
+                new Tunnels.Means(true, false, true, "wireguard-go", false, "", false, false, false));
 
         assertTrue(failed(only(kernel, "wg")).endsWith("install the package wireguard-tools"));
         assertTrue(kernel.stream().noneMatch(finding -> finding.check().equals("tun")));
@@ -91,7 +91,8 @@ class HostChecksTest {
     @Test
     void aWireGuardGoWithoutOffloadsIsNamedWithTheLineThatMendsIt() {
         Function<String, Finding> of = version -> only(
-                HostChecks.programs(new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false)),
+                HostChecks.programs(
+                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false, false)),
                 "wireguard");
 
         assertEquals(Result.WARNING, of.apply("v0.0.20220316").result());
@@ -103,11 +104,23 @@ class HostChecksTest {
     @Test
     void aHostWithIpv6IsBetterOffWithTheOldWireGuardGo() {
         Function<String, Finding> of = version -> only(
-                HostChecks.programs(new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, true)),
+                HostChecks.programs(
+                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, true, false)),
                 "wireguard");
 
         assertEquals(Result.OK, of.apply("v0.0.20220316").result());
         assertTrue(of.apply("v0.0.20230223").toString().contains("loses packets to peers on IPv6"));
+    }
+
+    @Test
+    void aHostWithASecondAddressIsBetterOffWithTheOldWireGuardGo() {
+        Function<String, Finding> with = version -> only(
+                HostChecks.programs(
+                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false, true)),
+                "wireguard");
+
+        assertTrue(with.apply("v0.0.20230223").toString().contains("answers from this host's first address"));
+        assertEquals(Result.OK, with.apply("v0.0.20220316").result());
     }
 
     @Test

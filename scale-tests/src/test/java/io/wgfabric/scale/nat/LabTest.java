@@ -114,11 +114,15 @@ abstract class LabTest {
         return path;
     }
 
-    /** Brings a file up with wg-quick. Where the host has no resolvconf, a script takes the name server. */
+    /**
+     * Brings a file up with wg-quick. Where the host has no resolvconf, a script takes the name server. The older
+     * wireguard-go is taken if it is there, since it answers from the address that was asked, as the kernel does.
+     */
     static void wgQuick(LabHost host, Path file) {
         host.sh("""
                 mkdir -p /run/bin; echo '#!/bin/sh
                 [ $1 != -a ] || cat >/run/resolv.conf' >/run/bin/resolvconf; chmod +x /run/bin/resolvconf
+                ! command -v wireguard-go-2022 >/dev/null || export WG_QUICK_USERSPACE_IMPLEMENTATION=wireguard-go-2022
                 PATH=$PATH:/run/bin wg-quick up $1 >/run/up.log 2>&1 || { cat /run/up.log >&2; exit 1; }
                 """, file);
     }
