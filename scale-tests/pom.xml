@@ -206,6 +206,11 @@
                 <configuration>
                   <executable>java</executable>
                   <commandlineArgs>${bench.options} -classpath %classpath io.wgfabric.scale.bench.${bench}</commandlineArgs>
+                  <environmentVariables>
+                    <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+                    <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
+                    <TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>debian:bookworm-slim</TESTCONTAINERS_TINYIMAGE_CONTAINER_IMAGE>
+                  </environmentVariables>
                 </configuration>
               </execution>
             </executions>
