@@ -1,7 +1,9 @@
 package io.wgfabric.javalin.cli;
 
+import io.wgfabric.core.wire.Version;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.URL;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -53,11 +55,9 @@ final class CommandChannel implements AutoCloseable {
      * print what the command that was typed does not.
      */
     static String build() {
-        return CommandChannel.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .getPath();
+        URL jar = CommandChannel.class.getProtectionDomain().getCodeSource().getLocation();
+        // Java 25 has no path for the classes of an archive whose folder was moved.
+        return jar == null ? Version.text() : jar.getPath();
     }
 
     @SuppressWarnings("EnumOrdinal") // both ends are one build
