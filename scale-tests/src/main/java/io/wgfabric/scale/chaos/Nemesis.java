@@ -126,6 +126,11 @@ final class Nemesis {
         return new TreeMap<>(counts);
     }
 
+    /** Returns how many faults have begun. */
+    synchronized int total() {
+        return counts.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
     private synchronized void count(Kind kind) {
         counts.merge(kind.text(), 1, Integer::sum);
     }

@@ -32,14 +32,18 @@ final class Suites {
      */
     private static final double NOTICEABLE_SECONDS = 4;
 
-    /** The acknowledged operations of a second on a quiet machine. On a busy one a run goes on until it has as many. */
-    private static final int LEAST_PER_SECOND = 43;
+    // A suite goes on until it has as many faults and acknowledged operations as it has on a quiet machine, on average
+    // or more. So a busy machine tests no less.
+    private static final int LEAST_FAULTS = 7;
+    private static final int LEAST_AMONG_THREE = 1_700;
+    private static final int LEAST_AMONG_FIVE = 2_830;
+    private static final int LEAST_IN_A_ROUND = 43;
+    private static final int LEAST_WITH_BAD_DISKS = 2_500;
+    private static final int LEAST_WITH_BLACKHOLE = 345;
+    private static final int LEAST_WITH_PULLS = 650;
 
-    /** The seconds of a short run; a long one has far more operations in any case. */
-    private static final int SHORT_SECONDS = 40;
-
-    /** The seconds that the four faults of disks take on a quiet machine. */
-    private static final int DISKS_SECONDS = 56;
+    /** The length of the runs that the first three of these numbers are from; a shorter one needs its share. */
+    private static final int QUIET_SECONDS = 40;
 
     private Suites() {}
 
@@ -55,14 +59,19 @@ final class Suites {
             campaign.outages.restart();
             nemesis.start(campaign.outages);
             Await.pass(length);
-            campaign.awaitAcknowledged(Math.min(length.toSeconds(), SHORT_SECONDS) * LEAST_PER_SECOND);
+            Await.until("enough faults have begun", () -> nemesis.total() >= share(LEAST_FAULTS, length));
             nemesis.stop();
+            campaign.awaitAcknowledged(share(managers > SMALL ? LEAST_AMONG_FIVE : LEAST_AMONG_THREE, length));
             campaign.conclude();
             campaign.figure("managers", managers);
             campaign.figure("faults", nemesis.counts());
             campaign.figure("clocks", Clocks.library().isPresent() ? "shifted" : "not shifted: no libfaketime");
             campaign.report();
         }
+    }
+
+    private static long share(int least, Duration length) {
+        return least * Math.min(length.toSeconds(), QUIET_SECONDS) / QUIET_SECONDS;
     }
 
     /**
@@ -84,7 +93,7 @@ final class Suites {
             campaign.start(managers, hosts, 2, () -> "round " + seconds.size() + " of " + rounds);
             for (int round = 1; round <= rounds; round++) {
                 long began = System.nanoTime();
-                campaign.awaitAcknowledged(campaign.ledger.ok.sum() + LEAST_PER_SECOND);
+                campaign.awaitAcknowledged(campaign.ledger.ok.sum() + LEAST_IN_A_ROUND);
                 Await.pass(Duration.ofMillis(random.nextInt(300)));
                 hosts.forEach(host -> host.local().process().destroyForcibly());
                 hosts.forEach(FabricNode::kill);
@@ -123,7 +132,7 @@ final class Suites {
                 done.add(faults.full(leader));
                 done.add(faults.failing(leader));
             }
-            campaign.awaitAcknowledged((long) DISKS_SECONDS * LEAST_PER_SECOND);
+            campaign.awaitAcknowledged(LEAST_WITH_BAD_DISKS);
             campaign.conclude();
             campaign.figure("faults", done);
             campaign.report();
@@ -151,7 +160,7 @@ final class Suites {
                 campaign.ledger.violation("this kernel closes no connections for ss -K: " + closed);
             }
             Await.pass(BLACKHOLE);
-            campaign.awaitAcknowledged(BLACKHOLE.toSeconds() * LEAST_PER_SECOND);
+            campaign.awaitAcknowledged(LEAST_WITH_BLACKHOLE);
             judgeOutage(campaign, "could not be reached");
             campaign.cluster.links.heal(cuts);
             campaign.conclude();
@@ -175,6 +184,7 @@ final class Suites {
                 campaign.cluster.links.pull(victim.host(), false);
                 campaign.cluster.awaitServing(victim);
             }
+            campaign.awaitAcknowledged(LEAST_WITH_PULLS);
             campaign.conclude();
             campaign.report();
         }
