@@ -59,8 +59,12 @@ final class Cluster implements AutoCloseable {
     private final TreeMap<String, Node> nodes = new TreeMap<>();
 
     Cluster(Path directory) {
+        this(directory, "test-" + Long.toHexString(System.nanoTime()));
+    }
+
+    Cluster(Path directory, String name) {
         this.directory = directory;
-        this.name = "test-" + Long.toHexString(System.nanoTime());
+        this.name = name;
     }
 
     List<InetSocketAddress> addresses() {

@@ -50,15 +50,16 @@ class FounderTest {
 
     @Test
     void clustersOfOneName_thatWereFoundedApart_leaveEachOtherAlone(@TempDir Path directory) throws Exception {
-        try (Cluster cluster = new Cluster(directory)) {
+        try (Cluster cluster = new Cluster(directory);
+                Cluster apart = new Cluster(directory, cluster.name())) {
             cluster.grow("a", "b");
             assertEquals("1", cluster.node("b").append("one"));
-            List<InetSocketAddress> before = List.copyOf(cluster.addresses());
-            cluster.addresses().clear();
-            Cluster.Node other = cluster.start("z", JGroupsLog.Builder::bootstrap);
-            await().atMost(Cluster.LONG).until(other::leads);
+            Cluster.Node other = apart.first("z");
             assertEquals("1", other.append("another one"));
-            cluster.addresses().addAll(before); // now they find each other
+            // Now they find each other.
+            List<InetSocketAddress> own = List.copyOf(apart.addresses());
+            apart.addresses().addAll(cluster.addresses());
+            cluster.addresses().addAll(own);
             await().during(Duration.ofSeconds(2))
                     .atMost(Cluster.LONG)
                     .until(() -> other.log().status().connected().equals(Set.of("z")) && other.leads());
