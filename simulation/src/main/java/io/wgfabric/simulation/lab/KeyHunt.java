@@ -31,6 +31,9 @@ final class KeyHunt {
     /** Marks the first two bytes of what is wanted, so that one look rules nearly every place out. */
     private final boolean[] prefixes = new boolean[1 << (8 * PREFIX_BYTES)];
 
+    /** Marks the next two bytes. The first two of a key may be zeros, which most places of a memory begin with. */
+    private final boolean[] sequels = new boolean[prefixes.length];
+
     private int longest;
 
     /** @param label the name that is returned where these bytes are found */
@@ -41,6 +44,7 @@ final class KeyHunt {
         wanted.add(bytes.clone());
         labels.add(label);
         prefixes[prefix(bytes, 0)] = true;
+        sequels[prefix(bytes, PREFIX_BYTES)] = true;
         longest = Math.max(longest, bytes.length);
     }
 
@@ -117,8 +121,8 @@ final class KeyHunt {
     }
 
     private void find(byte[] buffer, int filled, Set<String> found) {
-        for (int at = 0; at + PREFIX_BYTES <= filled; at++) {
-            if (!prefixes[prefix(buffer, at)]) {
+        for (int at = 0; at + 2 * PREFIX_BYTES <= filled; at++) {
+            if (!prefixes[prefix(buffer, at)] || !sequels[prefix(buffer, at + PREFIX_BYTES)]) {
                 continue;
             }
             for (int each = 0; each < wanted.size(); each++) {
