@@ -228,16 +228,18 @@ final class Duties implements AutoCloseable {
         Optional<Node> node = view.node(core.self());
         if (node.isEmpty()) {
             stopOnceWithoutVote();
-            return;
+        } else {
+            rememberManagers(view);
+            tellReach(node.get());
         }
-        rememberManagers(view);
-        tellReach(node.get());
-        stopIfRemovedUnheard();
+        if (!over) {
+            stopIfRemovedUnheard();
+        }
     }
 
     /**
-     * Stops this manager if it was removed while it was cut off. The log does not tell it so, since the others do not
-     * speak with it any more.
+     * Stops this manager if it has missed its removal, or the end of its vote. The log does not tell it so, since the
+     * others do not speak with it any more.
      */
     private void stopIfRemovedUnheard() {
         long now = System.nanoTime();

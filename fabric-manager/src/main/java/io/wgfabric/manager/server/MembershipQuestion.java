@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the managers that this one knows whether it still belongs to them, now and then, while it waits for a majority:
- * one that was left behind by a recovery, or removed while it was down or cut off, would wait for ever. Used by one
+ * one that was left behind by a recovery, or that missed the end of its own removal, would wait for ever. Used by one
  * thread at a time, which is not blocked.
  */
 final class MembershipQuestion {
@@ -98,18 +98,27 @@ final class MembershipQuestion {
 
     /**
      * Returns the edition of a state in which this manager is no member, if another manager has one that is not older
-     * than its own; else null.
+     * than its own; else null. Only a manager that has a leader counts: one without may still need this one's vote.
      */
     private @Nullable Edition ask() {
         for (ControlClient manager : managers) {
             try {
                 manager.call("GET", "/v1/status", null, String.class);
             } catch (ControlException e) {
-                if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(known.get())) {
+                if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(known.get()) && isReady(manager)) {
                     return e.asOf();
                 }
             }
         }
         return null;
+    }
+
+    private static boolean isReady(ControlClient manager) {
+        try {
+            manager.call("GET", "/readyz", null, String.class);
+            return true;
+        } catch (ControlException e) {
+            return false;
+        }
     }
 }

@@ -30,8 +30,18 @@ public final class StagedLog implements Log {
     }
 
     /** Makes the log know no leader from now on. */
-    void loseLeader() {
-        stage(real -> new LogStatus(
+    public void loseLeader() {
+        stage(StagedLog::withoutLeader);
+    }
+
+    /** Makes the log know no leader from now on, and hear of no change of the voters. */
+    public void fallBehind() {
+        LogStatus last = withoutLeader(log.status());
+        stage(real -> last);
+    }
+
+    private static LogStatus withoutLeader(LogStatus real) {
+        return new LogStatus(
                 real.self(),
                 LogStatus.Role.FOLLOWER,
                 null,
@@ -39,7 +49,7 @@ public final class StagedLog implements Log {
                 real.commitIndex(),
                 real.appliedIndex(),
                 real.voters(),
-                real.connected()));
+                real.connected());
     }
 
     /** Makes the log answer from now on as if it had found no leader for a long time. */

@@ -30,7 +30,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -155,6 +157,36 @@ class FabricServerTest {
     }
 
     @Test
+    void removedManagerThatMissedTheEndOfItsVoteStopsOnceTheOthersHaveALeader() throws Exception {
+        List<StagedLog> logs = new ArrayList<>();
+        try (FabricServer first =
+                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
+            FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1), staged(logs));
+            FutureTask<Boolean> stop = new FutureTask<>(second::awaitStop);
+            new Thread(stop).start();
+            logs.get(1).fallBehind();
+            Access.folder(cluster.data("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
+            await().until(() -> first.fabric().log().status().voters().size() == 1);
+
+            logs.get(0).loseLeader();
+            assertThrows(TimeoutException.class, () -> stop.get(15, TimeUnit.SECONDS), "its vote may be needed");
+            logs.get(0).regainMajority();
+
+            assertTrue(stop.get(30, TimeUnit.SECONDS), "it does not wait for the minute of one that is cut off");
+            assertEquals(1, second.fabric().view().nodes().size(), "it knows that it was removed");
+        }
+    }
+
+    /** Returns an environment whose logs can be staged, and are added to this list. */
+    private static Environment staged(List<StagedLog> logs) {
+        return TestCluster.environment(place -> {
+            StagedLog log = new StagedLog(LogOpener.jgroups(place));
+            logs.add(log);
+            return log;
+        });
+    }
+
+    @Test
     void secretsAreForTheOwnerAlone() throws Exception {
         cluster.init("m1");
 
@@ -269,12 +301,8 @@ class FabricServerTest {
     @Test
     void managerWhoseReplicaStopsStopsAndSaysWhy() throws Exception {
         List<StagedLog> logs = new ArrayList<>();
-        try (FabricServer server = FabricServer.init(
-                cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
-                    logs.add(log);
-                    return log;
-                }))) {
+        try (FabricServer server =
+                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             logs.get(0).halt(new IOException("no space left"));
 
             assertFalse(server.awaitStop());
@@ -287,12 +315,8 @@ class FabricServerTest {
     @Test
     void withoutAMajority_aWriteIsRefusedInOneLine_andAReadIsMarked() throws Exception {
         List<StagedLog> logs = new ArrayList<>();
-        try (FabricServer server = FabricServer.init(
-                cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
-                    logs.add(log);
-                    return log;
-                }))) {
+        try (FabricServer server =
+                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             logs.get(0).loseMajority("no majority of the managers answers");
             StringWriter err = new StringWriter();
             long asked = System.nanoTime();
@@ -316,12 +340,8 @@ class FabricServerTest {
     @Test
     void aJoinWaitsUntilTheManagersHaveALeaderAgain() throws Exception {
         List<StagedLog> logs = new ArrayList<>();
-        try (FabricServer server = FabricServer.init(
-                cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
-                    StagedLog log = new StagedLog(LogOpener.jgroups(place));
-                    logs.add(log);
-                    return log;
-                }))) {
+        try (FabricServer server =
+                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             String token = TestCluster.token(server, Role.PEER, 1);
             StagedLog log = logs.get(0);
             log.loseMajority("no majority of the managers answers");
