@@ -10,11 +10,14 @@ import java.util.stream.Collectors;
 
 /**
  * Tells whether something printed today is what a document shows, apart from what differs by nature: ids, keys, times,
- * sizes.
+ * sizes, and further lines of progress.
  */
 final class Likeness {
     /** Stands for any number of lines that a document leaves out. */
     private static final String LEFT_OUT = "...";
+
+    /** A line that a program prints only when something takes seconds, as it may on a busy machine. */
+    private static final Pattern PROGRESS = Pattern.compile("(the state is here, )?waiting for .*");
 
     private static final Map<Pattern, String> DIFFERENT = different();
 
@@ -52,6 +55,8 @@ final class Likeness {
                 normal(shown.stream().filter(line -> !line.equals(LEFT_OUT)).toList());
         List<String> found = normal(printed);
         expected.removeIf(found::remove);
+        found.removeAll(
+                normal(printed.stream().filter(PROGRESS.asMatchPredicate()).toList()));
         return expected.isEmpty() && (isPartial(shown) || found.isEmpty());
     }
 

@@ -38,6 +38,19 @@ final class LikenessTest {
     }
 
     @Test
+    void progressMayBePrintedInAddition_butNotBeMissing() {
+        String joined = "Manager m3 has joined and has a vote.";
+        List<String> slowly = List.of(
+                "waiting for a majority of the managers, all of which are connected",
+                "the state is here, waiting for a vote",
+                joined);
+
+        assertTrue(Likeness.of(List.of(joined), slowly));
+        assertFalse(Likeness.of(List.of(joined), slowly.subList(0, 2)));
+        assertFalse(Likeness.of(slowly, List.of(joined)));
+    }
+
+    @Test
     void linesMayBeLeftOut() {
         assertTrue(Likeness.of(List.of("...", "m1      online   2s ago"), SHOWN));
         assertFalse(Likeness.of(List.of("...", "m2      online   2s ago"), SHOWN));
