@@ -759,7 +759,7 @@
          does, and SystemdCheck lets systemd-analyze look at units (they
          need Debian's packages testssl.sh, coturn, prometheus and systemd). KubernetesCheck holds the manifests against
          the schemas in npm's packages. WebPageCheck, AccessibilityCheck and ScreenshotsCheck open the web page in a
-         browser (packages chromium and nodejs). Without them they fail. -->
+         browser (packages chromium-headless-shell and nodejs). Without them they fail. -->
     <profile>
       <id>outside</id>
       <build>

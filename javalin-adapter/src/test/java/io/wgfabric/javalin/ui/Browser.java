@@ -22,13 +22,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's own Chromium without a window, driven by Playwright with the machine's own node: Playwright's own
- * copies of the two have 200 MB each. It needs Debian's packages {@code chromium} and {@code nodejs}.
+ * Opens pages in the machine's own Chromium without a window, driven by Playwright with the machine's own node:
+ * Playwright's own copies of the two have 200 MB each. It needs Debian's packages {@code chromium-headless-shell} and
+ * {@code nodejs}. For one thread.
  */
 final class Browser implements AutoCloseable {
-    private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
+    private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
     private static final Path NODE = Path.of("/usr/bin/node");
     /** Each process of tests has its own copy: one that unpacks replaces files that another one's driver is loading. */
     private static final Path DRIVER =
@@ -41,8 +43,10 @@ final class Browser implements AutoCloseable {
     /** The longest wait, for a machine that has other things to do. */
     private static final double PATIENCE_MILLIS = 60_000;
 
-    private final Playwright playwright;
-    private final com.microsoft.playwright.Browser chromium;
+    /** All tests of a process share the program, which ends with the process. They share no cookie or cache. */
+    private static com.microsoft.playwright.@Nullable Browser chromium;
+
+    private final List<BrowserContext> contexts = new ArrayList<>();
 
     /** The browser's complaints: about what its policy refused, errors that no script caught, and missing files. */
     private final List<String> complaints = new ArrayList<>();
@@ -54,7 +58,14 @@ final class Browser implements AutoCloseable {
         static final Look PHONE = new Look(390, 844, false);
     }
 
-    Browser() {
+    private static com.microsoft.playwright.Browser chromium() {
+        if (chromium == null || !chromium.isConnected()) {
+            chromium = launch();
+        }
+        return chromium;
+    }
+
+    private static com.microsoft.playwright.Browser launch() {
         for (Path program : List.of(CHROMIUM, NODE)) {
             if (!Files.isExecutable(program)) {
                 throw new AssertionError("this check needs the program " + program);
@@ -64,9 +75,9 @@ final class Browser implements AutoCloseable {
             unpackDriver();
         }
         System.setProperty("playwright.cli.dir", DRIVER.toAbsolutePath().toString());
-        playwright = Playwright.create(new Playwright.CreateOptions()
+        Playwright playwright = Playwright.create(new Playwright.CreateOptions()
                 .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        chromium = playwright
+        return playwright
                 .chromium()
                 .launch(new BrowserType.LaunchOptions()
                         .setExecutablePath(CHROMIUM)
@@ -95,16 +106,16 @@ final class Browser implements AutoCloseable {
 
     /** Opens a page in a browser without any history. */
     Page page(Look look) {
-        BrowserContext context = chromium.newContext(new com.microsoft.playwright.Browser.NewContextOptions()
-                // The browser does not know the cluster's own authority.
-                .setIgnoreHTTPSErrors(true)
-                .setPermissions(List.of("clipboard-read", "clipboard-write"))
-                .setColorScheme(look.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
-                .setReducedMotion(ReducedMotion.REDUCE)
-                .setViewportSize(look.width(), look.height()));
+        BrowserContext context = chromium()
+                .newContext(new com.microsoft.playwright.Browser.NewContextOptions()
+                        // The browser does not know the cluster's own authority.
+                        .setIgnoreHTTPSErrors(true)
+                        .setPermissions(List.of("clipboard-read", "clipboard-write"))
+                        .setColorScheme(look.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
+                        .setReducedMotion(ReducedMotion.REDUCE)
+                        .setViewportSize(look.width(), look.height()));
         context.setDefaultTimeout(PATIENCE_MILLIS);
-        // The script is in every page from the beginning, since the page's own policy lets none in later.
-        context.addInitScript(axe());
+        contexts.add(context);
         Page page = context.newPage();
         page.onConsoleMessage(this::heard);
         page.onPageError(error -> complaints.add(error));
@@ -137,6 +148,10 @@ final class Browser implements AutoCloseable {
 
     /** Returns the serious and critical faults that axe-core finds in a page, one line each. */
     static List<String> findings(Page page) {
+        // The page's own policy lets no script in, but it does not bind the driver.
+        if (page.evaluate("() => typeof axe").equals("undefined")) {
+            page.evaluate("() => {\n" + axe() + "\n}");
+        }
         Object found = page.evaluate("""
                 async () => (await axe.run(document, { resultTypes: ["violations"] })).violations
                   .filter((each) => ["serious", "critical"].includes(each.impact))
@@ -147,7 +162,6 @@ final class Browser implements AutoCloseable {
 
     @Override
     public void close() {
-        chromium.close();
-        playwright.close();
+        contexts.forEach(BrowserContext::close);
     }
 }
