@@ -175,7 +175,7 @@ final class ManagerProcess implements AutoCloseable {
     /** Ends the process like {@code kill -9}. */
     void kill() {
         Process running = process;
-        if (running != null) {
+        if (running != null && running.isAlive()) {
             running.destroyForcibly().onExit().join();
         }
     }

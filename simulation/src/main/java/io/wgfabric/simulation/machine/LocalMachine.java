@@ -140,7 +140,7 @@ public class LocalMachine extends Machine {
     @Override
     public final void kill() {
         note("kill -9");
-        process().destroyForcibly().onExit().join();
+        Shell.awaitEnd(process().destroyForcibly());
     }
 
     @Override

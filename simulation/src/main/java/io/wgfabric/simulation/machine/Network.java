@@ -103,7 +103,7 @@ public abstract class Network implements AutoCloseable {
         if (!closed) {
             closed = true;
             processes.forEach(Process::destroyForcibly);
-            processes.forEach(each -> each.onExit().join());
+            processes.forEach(Shell::awaitEnd);
             removeMachines();
             Trees.delete(folder);
         }

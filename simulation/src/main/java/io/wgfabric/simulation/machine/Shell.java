@@ -126,6 +126,14 @@ public final class Shell {
                 command);
     }
 
+    /** Waits for the end of a program; an interrupt does not end the wait. */
+    static void awaitEnd(Process process) {
+        // Java's onExit() goes by the pid, which another process may have by now if this one ended long ago.
+        if (process.isAlive()) {
+            process.onExit().join();
+        }
+    }
+
     /** Starts a program whose input and output are for the caller. */
     public static Process converse(Map<String, String> environment, Path errors, List<String> command) {
         return launch(
