@@ -101,6 +101,7 @@ public final class Rehearsal {
         ProcessBuilder agent = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xshare:off",
+                        "-XX:TieredStopAtLevel=1",
                         "-XX:DumpLoadedClassList=" + classes,
                         "-cp",
                         System.getProperty("java.class.path"),

@@ -34,8 +34,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,24 +45,11 @@ class NativeCryptoTest {
     /** The number of nodes with which a full configuration is longer than what a native provider signs. */
     private static final int MANY = 4_000;
 
-    private final Provider[] before = Security.getProviders();
-    private final @Nullable String groups = System.getProperty("jdk.tls.namedGroups");
-
     @BeforeEach
     void install() {
         assumeTrue(Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"))
                 && System.getProperty("os.name").equals("Linux"));
         assertTrue(NativeCrypto.install());
-    }
-
-    @AfterEach
-    void uninstall() {
-        if (Security.getProviders().length > before.length) {
-            Security.removeProvider(Security.getProviders()[0].getName());
-        }
-        if (groups == null) {
-            System.clearProperty("jdk.tls.namedGroups");
-        }
     }
 
     /**
