@@ -268,8 +268,19 @@ public final class Following {
                         .commandLine()
                         .map(line -> line.endsWith(INTERFACE) && line.contains(WIREGUARD))
                         .orElse(false))
+                .filter(Following::isInThisNetwork)
                 .findFirst()
                 .orElseThrow(() -> new LabException("no process serves " + INTERFACE));
+    }
+
+    /** Returns whether a process is in this network namespace: a run beside this one has an interface of that name too. */
+    private static boolean isInThisNetwork(ProcessHandle process) {
+        try {
+            return Files.isSameFile(
+                    Path.of("/proc/self/ns/net"), Path.of("/proc", Long.toString(process.pid()), "ns/net"));
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private void grow(int size) throws Exception {
