@@ -9,10 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class Pair {
     final PathPulse pulse;
 
-    /**
-     * The time at which the direct path died, for a pair of which one end can be reached; null while it is not
-     * given up.
-     */
+    /** When the direct path was given up; null if it never was, or once it is back. */
     @Nullable Instant fell;
 
     boolean leftByOther;

@@ -214,9 +214,7 @@ final class Round {
         }
         Optional<NodeId> via = relays.between(self.id(), other.id(), this::isAlive);
         if (pair.fell != null && via.isPresent()) {
-            Path path = hidden(other, pair, session, via.get());
-            pair.fell = path instanceof Path.Direct ? null : pair.fell;
-            return path;
+            return hidden(other, pair, session, via.get());
         }
         pair.fell = null;
         Instant handshake = session.handshake();
@@ -239,7 +237,6 @@ final class Round {
             if (session.live() && !isRotating(other)) {
                 listen(other.id());
                 if (pair.leftByOther || (isSilent(other.id()) && isHeard(via.get()))) {
-                    pair.fell = now;
                     return giveUp(other.id(), pair, handshake, via.get());
                 }
             }
@@ -253,6 +250,7 @@ final class Round {
 
     private void moveTogether(Pair pair, Instant handshake) {
         pair.direct = true;
+        pair.fell = null;
         moveAt = handshake.plus(MOVE_AFTER).plus(GET_READY);
     }
 
@@ -307,13 +305,15 @@ final class Round {
     }
 
     /**
-     * Gives up the direct path. The entry goes, and with it a session that would keep WireGuard from shaking hands
-     * again.
+     * Gives up the direct path and schedules retries: at once, and then at the short interval. The peer entry is
+     * removed, because its session would keep WireGuard from starting a new handshake.
      */
     private Path giveUp(NodeId other, Pair pair, @Nullable Instant handshake, NodeId via) {
         if (!pair.leftByOther) {
             left.add(other);
         }
+        pair.fell = now;
+        pair.tried = now;
         pair.leftByOther = false;
         pair.direct = false;
         pair.closed = handshake == null ? pair.closed : handshake;

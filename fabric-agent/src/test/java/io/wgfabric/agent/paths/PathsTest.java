@@ -307,6 +307,28 @@ class PathsTest {
         direct(end.to(moved));
     }
 
+    /** After a NAT reboot the new endpoint can arrive long before the old path is detected as dead. */
+    @Test
+    void lostPathBetweenNatsIsRetriedAtOnceAndThenEveryFifteenSeconds() {
+        End end = met();
+        Member moved = with(right, nat("198.51.100.5:6006", true), null);
+        direct(end.to(moved));
+        pass(Duration.ofSeconds(30));
+        end.hubsAnswer();
+        end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
+        via(end.to(moved));
+        end.peers.remove(right.keys().main());
+
+        assertNotNull(attempt(end.to(moved)), "the first retry is immediate");
+        Instant lastAttempt = now;
+        for (int second = 0; second < 120; second++) {
+            pass(Duration.ofSeconds(1));
+            end.hubsAnswer();
+            lastAttempt = attempt(end.to(moved)) == null ? lastAttempt : now;
+            assertTrue(now.isBefore(lastAttempt.plusSeconds(15)), "no retry since " + lastAttempt);
+        }
+    }
+
     @Test
     void aWayOverWhichOnlyHandshakesBeginIsLeft_andTheNextLookIsWithinTheHeadStart() {
         End end = met();
