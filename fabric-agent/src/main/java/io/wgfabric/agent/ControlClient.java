@@ -65,6 +65,9 @@ public final class ControlClient {
     private final @Nullable String bearer;
     private volatile String toldManagers = "";
 
+    /** The manager that served the latest {@link #open}; empty before the first. */
+    private volatile String streamManager = "";
+
     /** The number of times that a second manager did not answer; after each it is another one's turn. */
     private final AtomicInteger mute = new AtomicInteger();
 
@@ -280,6 +283,7 @@ public final class ControlClient {
                             .build();
                     HttpResponse<InputStream> response = sendForStream(client, manager, request);
                     managers.prefer(manager);
+                    streamManager = manager;
                     return response.body();
                 } catch (ControlException e) {
                     if (e.isRefusal()) {
@@ -386,8 +390,8 @@ public final class ControlClient {
         }
     }
 
-    /** Asks the preferred manager last from now on. */
-    void moveOn() {
-        managers.moveOn();
+    /** Asks the manager of the latest stream last from now on. */
+    void demoteStreamManager() {
+        managers.demote(streamManager);
     }
 }

@@ -190,7 +190,7 @@ final class Hearing implements AutoCloseable {
                 LOGGER.log(Level.INFO, "asking for the whole configuration: {0}", e.getMessage());
             } catch (CryptoException e) {
                 LOGGER.log(Level.WARNING, "refused a configuration and keep the one I have: {0}", e.getMessage());
-                client.moveOn();
+                client.demoteStreamManager();
             } catch (IOException e) {
                 LOGGER.log(Level.ERROR, e.getMessage());
             }

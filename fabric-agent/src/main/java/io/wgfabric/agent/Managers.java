@@ -95,10 +95,16 @@ final class Managers {
         }
     }
 
-    /** Puts the preferred manager at the end. */
-    synchronized void moveOn() {
+    /** Moves a manager to the end of the order. */
+    synchronized void demote(String manager) {
+        Inside last = inside;
+        if (last != null && last.manager().equals(manager)) {
+            inside = null;
+        }
         List<String> reordered = new ArrayList<>(outside);
-        reordered.add(reordered.remove(0));
-        outside = List.copyOf(reordered);
+        if (reordered.remove(manager)) {
+            reordered.add(manager);
+            outside = List.copyOf(reordered);
+        }
     }
 }

@@ -236,6 +236,8 @@ final class Watch implements AutoCloseable {
             long silent = stream == null ? 0 : System.nanoTime() - lastLineNanos;
             if (stream != null && silent > SILENCE.toNanos()) {
                 lastLineNanos = System.nanoTime();
+                // Waiting for this manager again would take so long that the others report the node offline.
+                client.demoteStreamManager();
                 client.reconnect();
                 closeQuietly(stream);
             }

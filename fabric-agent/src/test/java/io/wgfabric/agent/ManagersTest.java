@@ -1,0 +1,29 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ManagersTest {
+    private final Managers managers = new Managers(List.of("m1:7443", "m2:7443", "m3:7443"));
+
+    @Test
+    void demotingAManagerKeepsTheOneThatAnsweredMeanwhileFirst() {
+        managers.prefer("m2:7443");
+
+        managers.demote("m1:7443");
+
+        assertEquals(List.of("m2:7443", "m3:7443", "m1:7443"), managers.asked());
+    }
+
+    @Test
+    void demotedOverlayAddressIsAskedLast() {
+        managers.setWithin(List.of("10.120.0.1:7443"));
+        managers.prefer("10.120.0.1:7443");
+
+        managers.demote("10.120.0.1:7443");
+
+        assertEquals(List.of("m1:7443", "m2:7443", "m3:7443", "10.120.0.1:7443"), managers.asked());
+    }
+}
