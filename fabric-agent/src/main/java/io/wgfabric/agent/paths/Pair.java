@@ -12,6 +12,9 @@ final class Pair {
     /** When the direct path was given up; null if it never was, or once it is back. */
     @Nullable Instant fell;
 
+    /** Whether one end could reach the other without hole punching in the previous round. */
+    boolean reachable;
+
     boolean leftByOther;
 
     /** The last time at which there was a session, for a pair that shall be direct. */

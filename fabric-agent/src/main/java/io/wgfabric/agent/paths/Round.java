@@ -187,7 +187,13 @@ final class Round {
             return hub == null ? null : new Path.Relayed(hub, null);
         }
         Session session = sessions.getOrDefault(other.id(), new Session(null, false, 0, 0));
-        if (meetsAnyway(self, other)) {
+        boolean reachable = meetsAnyway(self, other);
+        if (reachable != pair.reachable) {
+            // The loss of the previous path says nothing about the new one.
+            pair.reachable = reachable;
+            pair.fell = null;
+        }
+        if (reachable) {
             return open(other, pair, session);
         }
         Optional<NodeId> via = relays.between(self.id(), other.id(), this::isAlive);

@@ -330,6 +330,22 @@ class PathsTest {
     }
 
     @Test
+    void peerThatLeavesItsNatAfterALostPathIsTriedContinuously() {
+        End end = met();
+        pass(PathPulse.SILENCE);
+        end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
+        via(end.to(right));
+        end.peers.remove(right.keys().main());
+
+        Member reachable = member(5, Role.PEER, "192.0.2.5", null);
+        for (int second = 0; second < 30; second++) {
+            pass(Duration.ofSeconds(1));
+            end.hubsAnswer();
+            assertNotNull(attempt(end.to(reachable)), "after " + second + " s");
+        }
+    }
+
+    @Test
     void aWayOverWhichOnlyHandshakesBeginIsLeft_andTheNextLookIsWithinTheHeadStart() {
         End end = met();
         end.echoes.put(right.id(), new Echo(PathPulse.LOST, null));
