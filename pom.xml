@@ -50,6 +50,9 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- The JUnit tag expression that selects the tests. Tagged tests need root, other programs or minutes; .ci/stages
+         runs them with -Dgroups=TAG. -->
+    <groups>none()</groups>
     <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
     <fabric.test.java/>
     <!-- The number of processes that run test classes at once. Each takes seconds to warm up, so only modules
@@ -504,6 +507,11 @@
           <runOrder>reversealphabetical</runOrder>
           <!-- C2 would compile for longer than the tests then run. -->
           <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
+          <!-- Results must not depend on the terminal that Maven runs in. -->
+          <excludedEnvironmentVariables>NO_COLOR</excludedEnvironmentVariables>
+          <environmentVariables>
+            <TERM>xterm</TERM>
+          </environmentVariables>
           <systemPropertyVariables>
             <android.wireguard>${settings.localRepository}/com/wireguard/android/tunnel/${android-wireguard.version}/tunnel-${android-wireguard.version}.aar</android.wireguard>
           </systemPropertyVariables>
@@ -690,91 +698,33 @@
         <module>dist</module>
       </modules>
     </profile>
-    <!-- Runs the suites of scale-tests alone: the modules that they use have their tests in the usual build. -->
+    <!-- Lets exec:exec@bench pass over the modules that scale-tests depends on. -->
     <profile>
-      <id>chaos</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>kernel</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>nat</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>dataplane</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>agents</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>siege</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>containers</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>runbook</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>drills</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>scale</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Poutside -pl fabric-core,javalin-adapter -am test: what programs that are none of ours find, and no other
-         test. OutsideJwtCheck lets npm's library jose verify tokens (needs node, npm and the registry that npm is set
-         to); OpensslCheck has openssl verify certificates strictly; TlsScanCheck lets testssl.sh scan a manager, and
-         StunClientCheck lets coturn's client ask one,
-         PrometheusCheck lets promtool look at metrics and alerts, DashboardCheck asks a Prometheus what the dashboard
-         does, and SystemdCheck lets systemd-analyze look at units (they
-         need Debian's packages testssl.sh, coturn, prometheus and systemd). KubernetesCheck holds the manifests against
-         the schemas in npm's packages. WebPageCheck, AccessibilityCheck and ScreenshotsCheck open the web page in a
-         browser (packages chromium-headless-shell and nodejs). Without them they fail. -->
-    <profile>
-      <id>outside</id>
+      <id>bench</id>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
             <configuration>
-              <includes>
-                <include>**/*Check.java</include>
-              </includes>
+              <executable>java</executable>
+              <skip>true</skip>
             </configuration>
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- A test that is selected by name runs whatever its tag is. -->
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups/>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -16,8 +16,6 @@
   <properties>
     <module.name>io.wgfabric.jgroups</module.name>
     <fabric.test.forks>4</fabric.test.forks>
-    <jgroups.groups/>
-    <jgroups.excludedGroups>lines</jgroups.excludedGroups>
   </properties>
 
   <dependencies>
@@ -50,29 +48,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <groups>${jgroups.groups}</groups>
-          <excludedGroups>${jgroups.excludedGroups}</excludedGroups>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
-
-  <profiles>
-    <!-- mvn -Plines -pl fabric-jgroups -am test: members on machines of their own, between which lines are cut without
-         a word. Wants the machine to itself. -->
-    <profile>
-      <id>lines</id>
-      <properties>
-        <jgroups.groups>lines</jgroups.groups>
-        <jgroups.excludedGroups/>
-      </properties>
-    </profile>
-  </profiles>
 </project>

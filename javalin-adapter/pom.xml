@@ -98,7 +98,7 @@
   </dependencies>
 
   <profiles>
-    <!-- mvn -Pkeycloak -pl javalin-adapter -am test -Dtest=KeycloakSignIn -Dsurefire.failIfNoSpecifiedTests=false -->
+    <!-- Unpacks Keycloak for the tests that are tagged "keycloak". -->
     <profile>
       <id>keycloak</id>
       <build>
@@ -108,6 +108,7 @@
             <artifactId>maven-dependency-plugin</artifactId>
             <executions>
               <execution>
+                <id>keycloak</id>
                 <phase>process-test-resources</phase>
                 <goals>
                   <goal>unpack</goal>

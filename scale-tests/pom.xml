@@ -10,16 +10,13 @@
   </parent>
 
   <artifactId>scale-tests</artifactId>
-  <description>What takes minutes, each in a profile: chaos with real managers, managers under thousands of agents, the data plane under traffic, NATs, the kernel's WireGuard, and measurements beside jgroups-raft and etcd.</description>
+  <description>End-to-end suites, each selected by a JUnit tag, and benchmarks.</description>
 
   <properties>
-    <!-- Tags of the suites that run: none, unless a profile says so. -->
-    <scale.groups/>
     <!-- Histories of an hour are kept in memory. The second compiler would take the processors from the nodes. -->
     <scale.java>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
     <!-- Each suite wants the machine to itself. -->
     <fabric.test.forks>1</fabric.test.forks>
-    <scale.excludedGroups>agents | chaos | containers | dataplane | drills | kernel | nat | runbook | scale | siege</scale.excludedGroups>
   </properties>
 
   <dependencies>
@@ -73,8 +70,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>@{jacoco.argLine} ${scale.java} -Djava.net.preferIPv4Stack=true</argLine>
-          <groups>${scale.groups}</groups>
-          <excludedGroups>${scale.excludedGroups}</excludedGroups>
           <!-- The test kit itself removes what it makes, so that no helper image is fetched. -->
           <environmentVariables>
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
@@ -87,102 +82,6 @@
   </build>
 
   <profiles>
-    <!-- mvn -Pchaos -pl scale-tests -am verify: managers as processes, faults, all histories checked -->
-    <profile>
-      <id>chaos</id>
-      <properties>
-        <scale.groups>chaos</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pkernel -pl scale-tests -am verify: the agent in a virtual machine whose kernel has WireGuard -->
-    <profile>
-      <id>kernel</id>
-      <properties>
-        <scale.groups>kernel</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pnat -pl scale-tests -am verify: peers behind NATs, in network namespaces -->
-    <profile>
-      <id>nat</id>
-      <properties>
-        <scale.groups>nat</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pdataplane -pl scale-tests -am verify: real nodes, every packet counted while keys rotate and managers die
-         -->
-    <profile>
-      <id>dataplane</id>
-      <properties>
-        <scale.groups>dataplane</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pcontainers -pl scale-tests -am verify: the four scenarios that must pass, in containers; needs the images
-         that deploy/images/build makes -->
-    <profile>
-      <id>containers</id>
-      <properties>
-        <scale.groups>containers</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Prunbook -pl scale-tests -am verify: every command of docs/RUNBOOK.md on real nodes, in network
-         namespaces; with -Drunbook.write=true the document gets what was printed -->
-    <profile>
-      <id>runbook</id>
-      <properties>
-        <scale.groups>runbook</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pdrills -pl scale-tests -am verify: disks are lost as docs/DRILL.md has it, and the packages that
-         ".ci/packages repository" has made are upgraded under traffic -->
-    <profile>
-      <id>drills</id>
-      <properties>
-        <scale.groups>drills</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pscale -pl scale-tests -am verify -Dfabric.peers=100: many nodes in containers, and what they cost -->
-    <profile>
-      <id>scale</id>
-      <properties>
-        <scale.groups>scale</scale.groups>
-        <scale.excludedGroups/>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <!-- mvn -Pagents -pl scale-tests -am verify -Dfabric.agents=1000: managers as processes under thousands of agents
-         without tunnels, which are all in one more process -->
-    <profile>
-      <id>agents</id>
-      <properties>
-        <scale.groups>agents</scale.groups>
-        <scale.excludedGroups/>
-        <scale.java>-Xmx4g</scale.java>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>siege</id>
-      <properties>
-        <scale.groups>siege</scale.groups>
-        <scale.excludedGroups/>
-        <scale.java>-Xmx4g</scale.java>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
     <!-- mvn -Pbench -pl scale-tests -am verify -DskipTests -Dbench=Commits (docs/BENCHMARKS.md has all names) -->
     <profile>
       <id>bench</id>
@@ -204,7 +103,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>java</executable>
+                  <skip>false</skip>
                   <commandlineArgs>${bench.options} -classpath %classpath io.wgfabric.scale.bench.${bench}</commandlineArgs>
                   <environmentVariables>
                     <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>

@@ -8,10 +8,12 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both shops run as processes on loopback addresses; {@link EdgeBoxesCheck} gives them real boxes. */
+/** Both shops run as processes on loopback addresses; {@link EdgeBoxesTest} gives them real boxes. */
+@Tag("host")
 class ShopTest {
     private static FabricCluster start(Class<?> application, int members) {
         return Shops.start(

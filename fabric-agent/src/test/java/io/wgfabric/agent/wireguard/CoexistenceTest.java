@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.wireguard.Lab.Node;
 import java.util.Base64;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The agent on a host that has WireGuard of its own, and below an overlay of the other family. */
 @Timeout(180)
+@Tag("host")
 class CoexistenceTest {
 
     /**
@@ -45,7 +47,7 @@ class CoexistenceTest {
 
     @Test
     void anInterfaceThatIsNotOursIsLeftAlone() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Node a = lab.add("a");
             Node b = lab.add("b");
             String foreign = makeForeign(lab, a);
@@ -69,7 +71,7 @@ class CoexistenceTest {
     /** Userspace WireGuard of all namespaces has one folder of sockets, if nobody gives them one each. */
     @Test
     void nodeInAnotherNamespaceHearsBeforeItJoinsThatTheNameIsTaken() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Node a = lab.add("a");
             lab.settle();
             TunnelException refused = assertThrows(TunnelException.class, () -> Tunnels.requireRoom(a.interfaceName));
@@ -79,7 +81,7 @@ class CoexistenceTest {
 
     @Test
     void nodesReachEachOtherBelowWhichThereIsOnlyIpv6() {
-        try (Lab lab = Lab.openV6OrSkip()) {
+        try (Lab lab = Lab.openIpv6()) {
             Node a = lab.add("a");
             Node b = lab.add("b");
             assertFalse(a.run("ip", "-4", "addr", "show", "dev", "eth0").contains("inet"));

@@ -9,9 +9,10 @@ import io.wgfabric.api.Prefix;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("host")
 class ConfinementTest {
     private static final Pattern PACKETS = Pattern.compile("counter packets (\\d+)");
 
@@ -37,8 +38,8 @@ class ConfinementTest {
     /** The host's default route leads elsewhere, as with a VPN that wants everything. */
     @Test
     void whatIsForTheFabricLeavesByNoOtherInterface() {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
-        try (Lab lab = Lab.openOrSkip()) {
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
+        try (Lab lab = Lab.open()) {
             Lab.Node a = lab.add("a");
             Lab.Node b = lab.add("b");
             a.run("nft", "add table ip seen");

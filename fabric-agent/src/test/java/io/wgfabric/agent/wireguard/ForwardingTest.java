@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,8 +148,9 @@ class ForwardingTest {
 
     /** The tested rules have all parts that rules may have. */
     @Test
+    @Tag("host")
     void nftTakesTheRules() throws IOException {
-        Assumptions.assumeTrue(Commands.locate("nft") != null, "skipped: 'nft' is not installed");
+        assertTrue(Commands.locate("nft") != null, "'nft' is not installed");
         Forwarding.Duty all = new Forwarding.Duty(
                 true,
                 prefixes("10.9.0.0/24", "fd00::/64"),
@@ -158,7 +159,7 @@ class ForwardingTest {
         Path file = Files.writeString(
                 temp.resolve("rules"),
                 "table inet wgfabric {\n" + forwarding.rules(all, Set.of("ipv4", "ipv6")) + "}\n");
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("f");
             node.run("nft", "-f", file.toString());
             String taken = node.run("nft", "list", "table", "inet", "wgfabric");
@@ -169,14 +170,15 @@ class ForwardingTest {
 
     /** All rules go and the switch for forwarding stays, as with {@code systemctl reload nftables}. */
     @Test
+    @Tag("host")
     void rulesThatSomebodyFlushedAreBack_alsoForTheNextAgentAndWithTheirGuard() throws IOException {
-        Assumptions.assumeTrue(Commands.locate("nft") != null, "skipped: 'nft' is not installed");
+        assertTrue(Commands.locate("nft") != null, "'nft' is not installed");
         setting("ipv4/conf/all/forwarding", "0\n");
         setting("ipv4/conf/wgf0/forwarding", "0\n");
         setting("ipv6/conf/all/forwarding", "1\n");
         Forwarding.Duty gateway =
                 new Forwarding.Duty(false, prefixes("10.9.0.0/24"), prefixes("192.168.7.0/24"), List.of());
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("f");
             Commands there = new Commands(node.prefix());
             AtomicInteger heard = new AtomicInteger();

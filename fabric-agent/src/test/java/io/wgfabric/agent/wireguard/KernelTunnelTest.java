@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * in the same way.
  */
 @Timeout(120)
+@Tag("host")
 class KernelTunnelTest {
     private static final String SCRIPT = """
             #!/bin/sh
@@ -44,7 +46,7 @@ class KernelTunnelTest {
 
     @BeforeEach
     void openLab() {
-        lab = Lab.openOrSkip();
+        lab = Lab.open();
     }
 
     @AfterEach

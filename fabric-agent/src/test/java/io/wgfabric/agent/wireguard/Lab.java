@@ -26,7 +26,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Nodes in network namespaces of their own, on one bridge. All namespaces share the folder of the userspace sockets, so
@@ -59,24 +58,24 @@ final class Lab implements AutoCloseable {
         this.v6Only = v6Only;
     }
 
-    /** Opens a lab, or skips the test where it cannot run. */
-    static Lab openOrSkip() {
-        return openOrSkip(false);
+    /** Opens a lab; fails if this machine cannot run one. */
+    static Lab open() {
+        return open(false);
     }
 
-    /** Opens a lab whose hosts have nothing but IPv6 below the overlay, or skips the test. */
-    static Lab openV6OrSkip() {
-        return openOrSkip(true);
+    /** Opens a lab whose hosts have nothing but IPv6 below the overlay. */
+    static Lab openIpv6() {
+        return open(true);
     }
 
-    private static Lab openOrSkip(boolean v6Only) {
+    private static Lab open(boolean v6Only) {
         for (String program : List.of("ip", "wg", "wireguard-go", "ping", "sh", "setpriv")) {
-            Assumptions.assumeTrue(Commands.locate(program) != null, "skipped: '" + program + "' is not installed");
+            assertTrue(Commands.locate(program) != null, "'" + program + "' is not installed");
         }
-        Assumptions.assumeTrue(Files.exists(Path.of("/dev/net/tun")), "skipped: /dev/net/tun is missing");
+        assertTrue(Files.exists(Path.of("/dev/net/tun")), "/dev/net/tun is missing");
         Lab lab = new Lab(v6Only);
         Commands.Output made = lab.host.run("ip", "netns", "add", lab.bridge);
-        Assumptions.assumeTrue(made.ok(), "skipped: cannot make network namespaces: " + made.reason());
+        assertTrue(made.ok(), "cannot make network namespaces: " + made.reason());
         Runtime.getRuntime().addShutdownHook(lab.onExit);
         lab.run(lab.bridge, "ip", "link", "add", "br0", "type", "bridge");
         lab.addAddress(lab.bridge, SWITCH, "br0");

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Programs that a node starts to look at its interfaces are counted, by a script in front of each of them. */
 @Timeout(120)
+@Tag("host")
 class LinkWatchTest {
     /** The number of looks that an agent takes in some seconds while pairs move. */
     private static final int LOOKS = 50;
@@ -38,7 +40,7 @@ class LinkWatchTest {
 
     @BeforeEach
     void openLab() throws IOException {
-        lab = Lab.openOrSkip();
+        lab = Lab.open();
         a = lab.add("a");
         started = Files.createFile(folder.resolve("started"));
         Path counting = folder.resolve("counting");

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Prefix;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NeighboursTest {
@@ -34,9 +34,10 @@ class NeighboursTest {
      * away.
      */
     @Test
+    @Tag("host")
     void dockerAndTailscaleLetTheFabricThroughAndNothingElse() {
-        Assumptions.assumeTrue(Commands.locate("iptables") != null, "skipped: 'iptables' is not installed");
-        try (Lab lab = Lab.openOrSkip()) {
+        assertTrue(Commands.locate("iptables") != null, "'iptables' is not installed");
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("n");
             OTHERS.forEach(rule -> node.run(("iptables -w 5 " + rule).split(" ", -1)));
             String before = node.run("iptables", "-S");

@@ -1,12 +1,13 @@
 package io.wgfabric.agent.wireguard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.wireguard.Obstacles.Obstacle;
 import io.wgfabric.agent.wireguard.Obstacles.Way;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ObstaclesTest {
@@ -35,9 +36,10 @@ class ObstaclesTest {
 
     /** The advised commands open the chains of the real system. */
     @Test
+    @Tag("host")
     void chainsOfNftablesAreFoundAndOpened() {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
-        try (Lab lab = Lab.openOrSkip()) {
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("n");
             node.run("nft", "add table inet mine");
             node.run("nft", "add chain inet mine in { type filter hook input priority 0; policy drop; }");

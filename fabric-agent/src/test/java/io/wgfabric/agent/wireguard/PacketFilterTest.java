@@ -15,10 +15,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the rules in nft itself, between nodes with real tunnels. */
+@Tag("host")
 class PacketFilterTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
 
@@ -67,8 +68,8 @@ class PacketFilterTest {
 
     @Test
     void onlyWhatARuleOpensComesIn() throws IOException {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
-        try (Lab lab = Lab.openOrSkip()) {
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
+        try (Lab lab = Lab.open()) {
             Lab.Node web = lab.add("a");
             Lab.Node laptop = lab.add("b");
             Lab.Node db = lab.add("c");
@@ -150,10 +151,10 @@ class PacketFilterTest {
     /** nft takes whatever random rules make, and each is looked up by its port. */
     @Test
     void nftTakesAThousandRules() {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
         Random random = new Random(31);
         String[] forms = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("a");
             for (int count : new int[] {1, 10, 1_000}) {
                 FilterRule[] rules = new FilterRule[count];
@@ -176,9 +177,9 @@ class PacketFilterTest {
     /** The problem of a table is reported for as long as it lasts, whatever happens to the other table. */
     @Test
     void eachTableHasItsOwnProblem() {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
         String good = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Firewall firewall = firewall(lab.add("a"));
             String problem = firewall.keep("refused", "no such words drop\n");
             assertTrue(problem.startsWith("nft does not take the fabric's rules: "), problem);
@@ -192,8 +193,8 @@ class PacketFilterTest {
     /** The next agent finds the rules of the last one in force, and takes them away if there is no policy any more. */
     @Test
     void rulesOutliveTheAgent() {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
-        try (Lab lab = Lab.openOrSkip()) {
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
+        try (Lab lab = Lab.open()) {
             Lab.Node node = lab.add("a");
             Firewall first = firewall(node);
             filter(node, first).keep(scope(node));

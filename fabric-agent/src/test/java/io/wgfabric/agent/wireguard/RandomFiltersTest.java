@@ -2,6 +2,7 @@ package io.wgfabric.agent.wireguard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Ports;
@@ -25,13 +26,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares what nft lets in by random rules with what a look at each rule says, by real connections. What the rules
  * close is closed at once; what they open may take a moment, since a copy of the last ones counts until it is replaced.
  */
+@Tag("host")
 class RandomFiltersTest {
     /** {@code -Dfilters=1000} takes three minutes. */
     private static final int FILTERS = Integer.getInteger("filters", 30);
@@ -75,9 +77,9 @@ class RandomFiltersTest {
 
     @Test
     void connectionsPassAsTheRulesSay() throws IOException {
-        Assumptions.assumeTrue(Firewall.isInstalled(), "skipped: 'nft' is not installed");
+        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
         Random random = new Random(SEED);
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node server = lab.add("s");
             Lab.Node client = lab.add("c");
             Address behind = BEHIND.at(9);

@@ -13,6 +13,7 @@ import io.wgfabric.api.Prefix;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -170,8 +171,9 @@ class RoutingRulesTest {
 
     /** The real system gets the rules, for both families: they are put into force, repeated, changed and taken back. */
     @Test
+    @Tag("host")
     void aHostWithoutAnExitNodeInReachSendsToTheInternetNothing_andEverythingAgainAfterwards() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Node node = lab.add("x");
             node.run("ip", "route", "add", "default", "via", "10.99.0.254");
             String before = rules(node);
@@ -199,8 +201,9 @@ class RoutingRulesTest {
 
     /** An operator approves a network in which the nodes' own addresses lie, as 10.0.0.0/8 of a company. */
     @Test
+    @Tag("host")
     void aNetworkThatHoldsTheUnderlayTakesNoPacketOfWireGuards() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Node a = lab.add("a");
             Node b = lab.add("b");
             Node c = lab.add("c");
@@ -222,8 +225,9 @@ class RoutingRulesTest {
 
     /** A restart of systemd-networkd takes away rules and routes that others have put there. */
     @Test
+    @Tag("host")
     void rulesThatAreTakenAwayAreHeardOfAndPutAgain() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Node a = lab.add("a");
             Node b = lab.add("b");
             lab.settle();

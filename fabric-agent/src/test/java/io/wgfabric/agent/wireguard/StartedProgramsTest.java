@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * measured, since it depends on the machine.
  */
 @Timeout(180)
+@Tag("host")
 class StartedProgramsTest {
     private static final List<String> ONE = List.of("ip");
 
@@ -36,7 +38,7 @@ class StartedProgramsTest {
 
     @BeforeEach
     void openLab() {
-        lab = Lab.openOrSkip();
+        lab = Lab.open();
     }
 
     @AfterEach

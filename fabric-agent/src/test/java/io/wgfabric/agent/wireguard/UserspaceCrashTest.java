@@ -12,17 +12,19 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Real WireGuard: the agent dies after each change of each stage, and whoever comes next ends in the same place. */
 @Timeout(600)
+@Tag("host")
 class UserspaceCrashTest {
     private Lab lab;
 
     @BeforeEach
     void openLab() {
-        lab = Lab.openOrSkip();
+        lab = Lab.open();
     }
 
     @AfterEach

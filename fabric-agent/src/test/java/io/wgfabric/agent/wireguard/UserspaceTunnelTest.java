@@ -18,18 +18,20 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
+@Tag("host")
 class UserspaceTunnelTest {
     private Lab lab;
 
     @BeforeEach
     void openLab() {
-        lab = Lab.openOrSkip();
+        lab = Lab.open();
     }
 
     @AfterEach

@@ -2,7 +2,6 @@ package io.wgfabric.jgroups.lines;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * needs, and below what is lost if a dead connection holds up a living one, which is all the time; {@link Sweep}
  * measures.
  */
-@Tag("lines")
+@Tag("partitions")
 class LostLinesTest {
     private static final Duration LIMIT = Duration.ofSeconds(8);
 
@@ -31,9 +30,7 @@ class LostLinesTest {
 
     @BeforeEach
     void namespaces() {
-        Optional<String> missing = Lines.whyNot();
-        missing.ifPresent(reason -> System.out.println("SKIPPED, no line was cut: " + reason));
-        assumeTrue(missing.isEmpty(), missing::toString);
+        assertEquals(Optional.empty(), Lines.whyNot());
     }
 
     private static void passed(Round... rounds) {

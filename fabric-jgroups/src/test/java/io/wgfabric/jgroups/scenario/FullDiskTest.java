@@ -13,10 +13,12 @@ import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log and its snapshots share a disk, and the log needs it more. */
+@Tag("host")
 class FullDiskTest {
     private static final SnapshotMeta FIRST = new SnapshotMeta(1, 1, Configuration.of(List.of("a")));
 

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ class LiveScenariosTest {
 
     /** The write that fails ends the member; its asker hears that the outcome is unknown; the others lead. */
     @Test
+    @Tag("host")
     void s18_whenTheLeadersDiskIsFull_thenItHalts_andComesBackEqual(@TempDir Path directory) throws Exception {
         Recorder replicaOfB = new Recorder();
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("a"));

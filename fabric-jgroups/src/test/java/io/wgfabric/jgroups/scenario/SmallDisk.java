@@ -5,7 +5,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Assumptions;
 
 /** A file system in memory that is soon full. It needs a root that may mount, as the tests with interfaces do. */
 final class SmallDisk implements AutoCloseable {
@@ -21,7 +20,9 @@ final class SmallDisk implements AutoCloseable {
     static SmallDisk mount(Path directory) throws IOException {
         Files.createDirectories(directory);
         boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=" + SIZE, "none", directory.toString());
-        Assumptions.assumeTrue(mounted, "skipped: cannot mount a file system in memory");
+        if (!mounted) {
+            throw new IOException("cannot mount a tmpfs at " + directory + ": run this test as root");
+        }
         return new SmallDisk(directory);
     }
 

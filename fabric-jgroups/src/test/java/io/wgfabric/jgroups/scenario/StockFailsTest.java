@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,12 +47,17 @@ class StockFailsTest {
                 fails(directory, membership, "s15", Kind.LOST, Kind.DIVERGED),
                 fails(directory, membership, "s16", Kind.STUCK),
                 fails(directory, elections, "s17", Kind.STUCK),
-                fails(directory, operation, "s18_aLeaderWhoseDiskIsFull", Kind.DIVERGED),
                 fails(directory, operation, "s18_aLeaderWhoseDiskFails", Kind.STUCK),
                 fails(directory, operation, "s19", Kind.STALE_READ, Kind.MINORITY),
                 fails(directory, operation, "t01", Kind.LOST, Kind.MINORITY),
                 fails(directory, snapshots, "t02", Kind.LOST),
                 fails(directory, membership, "t06", Kind.STUCK));
+    }
+
+    @TestFactory
+    @Tag("host")
+    DynamicTest stockDivergesOnAFullDisk(@TempDir(factory = InMemory.class) Path directory) {
+        return fails(directory, OperationScenariosTest.class, "s18_aLeaderWhoseDiskIsFull", Kind.DIVERGED);
     }
 
     private static DynamicTest fails(Path directory, Class<? extends Scenarios> group, String prefix, Kind... kinds) {

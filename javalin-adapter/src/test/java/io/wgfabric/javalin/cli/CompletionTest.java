@@ -2,7 +2,6 @@ package io.wgfabric.javalin.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,11 +129,12 @@ class CompletionTest {
     }
 
     @Test
+    @Tag("host")
     void zshCompletesCommandsOptionsAndTheirValues() throws Exception {
         Run run = Run.of("completion", "zsh");
         assertEquals(0, run.exit(), run.err());
         Files.writeString(script, run.out());
-        assumeTrue(Files.isExecutable(ZSH), "there is no " + ZSH + ": install the package zsh");
+        assertTrue(Files.isExecutable(ZSH), "there is no " + ZSH + ": install the package zsh");
 
         zshShows("fabric doc", "*fabric doctor*");
         zshShows("fabric node ro", "*rotate*routes*");

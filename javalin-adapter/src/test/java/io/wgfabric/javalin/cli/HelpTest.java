@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
@@ -37,7 +36,6 @@ class HelpTest {
     @ResourceLock(Resources.SYSTEM_PROPERTIES)
     void helpIsColouredOnATerminalAlone() {
         assertFalse(Run.of("--help").out().contains("\u001b"));
-        Assumptions.assumeTrue(Colour.isOn(true, System.getenv("NO_COLOR"), System.getenv("TERM")));
         System.setProperty("fabric.terminal", "true");
         try {
             assertTrue(Run.of("--help").out().contains("\u001b"));

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -107,6 +108,7 @@ class RawRequestsTest {
 
     /** There are more such clients than the server has threads; each has sent half of a body and waits. */
     @Test
+    @Tag("integration")
     void clientsThatStopWithinTheirBodiesHoldUpNobody() throws Exception {
         List<SSLSocket> slow = new ArrayList<>();
         try {

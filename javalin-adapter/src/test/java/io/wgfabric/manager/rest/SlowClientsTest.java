@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -190,6 +191,7 @@ class SlowClientsTest {
     }
 
     @Test
+    @Tag("integration")
     void slowClientsOfAllKindsHoldUpNobodyAndAreCut() throws Exception {
         LoneManager.Joined node = manager.join("watching");
         // This client has a credential: a connection without one is closed after its answer, perhaps just at the next

@@ -37,12 +37,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Rotates the authority at running managers: no node has to join again, and the old authority opens nothing afterwards.
  */
+@Tag("integration")
 class AuthorityRotationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -61,6 +61,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -392,6 +393,7 @@ class CanaryTest {
      * owner can read, does.
      */
     @Test
+    @Tag("integration")
     void listOfProcessesShowsNoSecret() throws Exception {
         String passphrase = random(16);
         canaries.plant("passphrase", passphrase);

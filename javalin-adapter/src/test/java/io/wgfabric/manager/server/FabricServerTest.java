@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,6 +129,7 @@ class FabricServerTest {
     }
 
     @Test
+    @Tag("integration")
     void managerThatWasCutOffWhenItWasRemovedHearsItFromTheOthersAndStops() throws Exception {
         FabricServer first = cluster.init("m1");
         String token = TestCluster.token(first, Role.MGMT, 2);
@@ -157,6 +159,7 @@ class FabricServerTest {
     }
 
     @Test
+    @Tag("integration")
     void removedManagerThatMissedTheEndOfItsVoteStopsOnceTheOthersHaveALeader() throws Exception {
         List<StagedLog> logs = new ArrayList<>();
         try (FabricServer first =

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the loss of a majority of the managers, and of a manager's disk. */
 @Timeout(240)
+@Tag("integration")
 class RecoveryTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

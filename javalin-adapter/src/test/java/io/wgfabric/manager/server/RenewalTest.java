@@ -35,10 +35,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests certificates and credentials at several running managers. */
+@Tag("integration")
 class RenewalTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

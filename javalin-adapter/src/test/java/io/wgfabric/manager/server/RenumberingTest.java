@@ -20,11 +20,13 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Changes the addresses of managers. Each has an address of its own in 127.0.0.0/8, and all have the same ports. */
+@Tag("integration")
 final class RenumberingTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

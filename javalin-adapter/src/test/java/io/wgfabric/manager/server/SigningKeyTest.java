@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates signing keys at running managers: earlier tokens and peers still work. */
+@Tag("integration")
 class SigningKeyTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

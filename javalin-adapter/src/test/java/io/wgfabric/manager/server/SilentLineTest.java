@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a connection that dies silently: nobody closes it, and no data comes over it any more. */
 @Timeout(300)
+@Tag("integration")
 class SilentLineTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,9 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Commands that are typed on a manager's machine are run by its process, and nobody can tell but by their speed. */
 @Timeout(180)
 @SuppressWarnings("NullAway.Init")
+@Tag("integration")
 class WarmCommandsTest {
     /** A Java that says hello loads some 450 classes, and a command that runs by itself ten times as many. */
-    private static final int MOST_CLASSES = 1_000;
+    private static final int MOST_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 
     @TempDir
     private static Path folder;

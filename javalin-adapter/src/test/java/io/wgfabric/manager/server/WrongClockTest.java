@@ -40,6 +40,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests real managers, one of which has a wrong clock. */
 @Timeout(600)
+@Tag("integration")
 class WrongClockTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration YEARS = Duration.ofDays(50 * 365);

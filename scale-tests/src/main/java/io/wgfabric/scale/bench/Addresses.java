@@ -25,7 +25,6 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
-import org.openjdk.jmh.runner.options.OptionsBuilder;
 
 /**
  * Measures the cost to give an address of a /8 and to take one back, by the number of given addresses. A book never
@@ -80,9 +79,8 @@ public class Addresses {
     }
 
     public static void main(String[] arguments) throws RunnerException {
-        Collection<RunResult> results = new Runner(
-                        new OptionsBuilder().include(Addresses.class.getName()).build())
-                .run();
+        Collection<RunResult> results =
+                new Runner(Run.jmh().include(Addresses.class.getName()).build()).run();
         Table table = new Table("addresses given", "give, µs", "99 %", "take back, µs", "99 %", "bytes per address");
         for (int size : SIZES) {
             table.row(

@@ -29,9 +29,9 @@ import java.util.stream.Stream;
 public final class Builds {
     private static final String THIS = "this build";
     private static final String OTHER = "the other one";
-    private static final int CROWD = 30;
-    private static final int RESTING = 10;
-    private static final int RESTS = 5;
+    private static final int CROWD = Run.number("peers", 30);
+    private static final int RESTING = CROWD / 3;
+    private static final int RESTS = Run.number("samples", 5);
     private static final int COMMANDS = 4;
 
     /** The time that a launcher has for its first use, at which it builds. */
@@ -74,7 +74,8 @@ public final class Builds {
 
     /**
      * {@code -Dbench.other=} names the launcher of the other build, {@code -Dbench.rounds=0} measures rest alone, and
-     * {@code -Dbench.age=} the seconds for which managers have run before their rest is measured.
+     * {@code -Dbench.age=} the seconds for which managers have run before their rest is measured. {@code
+     * -Dbench.peers=} and {@code -Dbench.samples=} set the size of the large cluster and the number of idle samples.
      */
     public static void main(String[] arguments) throws IOException {
         try (Run run = Run.begin("builds")) {
@@ -119,8 +120,9 @@ public final class Builds {
             launchers.keySet().forEach(build -> resting.put(build, start(build, RESTING)));
             long began = System.nanoTime();
             launchers.keySet().forEach(build -> crowds.put(build, start(build, CROWD)));
+            long age = Run.number("age", 300);
             Await.pass(Duration.ofSeconds(
-                    Math.max(45, Run.number("age", 300) - Times.since(began).toSeconds())));
+                    Math.max(Math.min(45, age), age - Times.since(began).toSeconds())));
             for (int round = 0; round < RESTS; round++) {
                 run.load();
                 rest(resting, crowds, etcd);

@@ -12,7 +12,7 @@ import java.util.function.Function;
 /**
  * Measures the time from the first manager's start until a hundred peers in containers have joined, and their agents'
  * memory then, of several builds in turns. Needs a container engine with the images of each build, and the limits that
- * {@code .ci/containers scale} raises.
+ * {@code .ci/containers} raises.
  */
 public final class Containers {
     private static final double KIB_PER_MIB = 1_024;

@@ -79,7 +79,6 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.Runner;
-import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.util.Statistics;
 
 /**
@@ -385,7 +384,7 @@ public class Parts {
     public static void main(String[] arguments) throws Exception {
         try (Run run = Run.begin("parts")) {
             run.load();
-            Collection<RunResult> results = new Runner(new OptionsBuilder()
+            Collection<RunResult> results = new Runner(Run.jmh()
                             .include(Parts.class.getName() + "." + System.getProperty("bench.part", ""))
                             .addProfiler(GCProfiler.class)
                             .build())

@@ -2,6 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.scale.dataplane.Conversations.Direction;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
+import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -32,6 +33,9 @@ final class Traffic {
      * dropped what its programs did not read in time, TCP has to send it again, which alone takes it 200 ms and more.
      */
     private static final double STALL_MILLIS = 200;
+
+    /** WireGuard's REKEY_TIMEOUT. A stall of this length means that the tunnel was down, not that the machine is slow. */
+    private static final double HANDSHAKE_RETRY_MILLIS = 5_000;
 
     private static @Nullable FabricCluster shared;
 
@@ -76,11 +80,20 @@ final class Traffic {
                             + each.heard().silences());
                 }
             }
-            boolean dropped = overflows.at(tcpPair.one()) + overflows.at(tcpPair.other()) > 0;
-            if (!dropped && stallMillis > Math.max(STALL_MILLIS, 2 * stallAfterMillis)) {
-                faults.add("TCP stalled for " + stallMillis + " ms; undisturbed " + stallAfterMillis + " ms");
+            if (stallMillis >= HANDSHAKE_RETRY_MILLIS) {
+                faults.add("TCP was interrupted for " + stallMillis + " ms");
             }
             return faults;
+        }
+
+        /** The stall is not meaningful if a socket buffer overflowed, since TCP then waits to retransmit. */
+        void checkStall(String name) {
+            if (overflows.at(tcpPair.one()) + overflows.at(tcpPair.other()) == 0) {
+                LatencyTarget.check(
+                        "TCP stall, " + name,
+                        Duration.ofMillis(Math.round(Math.max(STALL_MILLIS, 2 * stallAfterMillis))),
+                        Duration.ofMillis(Math.round(stallMillis)));
+            }
         }
 
         String text() {
@@ -126,6 +139,7 @@ final class Traffic {
                     Overflows.of(fabric.nodes()).since(before),
                     without);
             Traffic.report(name, outcome.text() + "\n" + done);
+            outcome.checkStall(name);
             return outcome;
         }
     }

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -35,6 +36,7 @@ import tools.jackson.databind.JsonNode;
  * time at another point (TS-2025-007, a one-off key used twice). {@code -Dfabric.joins.rounds} says how often.
  */
 @Timeout(1_800)
+@Tag("integration")
 class SingleUseTokenTest {
     private static final int ROUNDS = Integer.getInteger("fabric.joins.rounds", 1);
     private static final int JOINS = 200;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -13,6 +14,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +49,7 @@ final class EvictionTest {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** The time that an operator may expect, even on a machine that is busy with all of the nodes. */
-    private static final Duration BOUND = Duration.ofSeconds(5);
+    private static final Duration TARGET = Duration.ofSeconds(5);
 
     private final FabricCluster fabric =
             FabricCluster.of(1, NODES - 1).on(FabricCluster.Engine.NETNS).start();
@@ -103,8 +105,8 @@ final class EvictionTest {
                 sorted.size());
     }
 
-    private static void assertSoon(List<Double> seconds) {
-        assertTrue(seconds.stream().allMatch(each -> each < BOUND.toSeconds()), () -> figures(seconds));
+    private static void latencyTarget(String name, List<Double> seconds) {
+        LatencyTarget.check(name, TARGET, Duration.ofMillis(Math.round(1000 * Collections.max(seconds))));
     }
 
     @Test
@@ -126,7 +128,7 @@ final class EvictionTest {
         }
         Traffic.report(
                 "quarantine", figures(quarantined) + "\nall pairs up again after its release: " + Times.text(back));
-        assertSoon(quarantined);
+        latencyTarget("eviction by quarantine", quarantined);
     }
 
     private static String path(FabricNode node) {
@@ -150,7 +152,7 @@ final class EvictionTest {
             table.row(node.name(), words.get(words.size() - 1));
         }
         Traffic.report("removal", figures(removed) + "\n" + table);
-        assertSoon(removed);
+        latencyTarget("eviction by removal", removed);
     }
 
     /** Adds a peer in the place of one that went. */
@@ -178,6 +180,6 @@ final class EvictionTest {
             joined.forEach(node -> Await.until("its agent ends", () -> !node.isRunning()));
         }
         Traffic.report("token revoke --cascade of two nodes, with the start of the command", figures(seconds));
-        assertSoon(seconds);
+        latencyTarget("eviction by token revocation", seconds);
     }
 }

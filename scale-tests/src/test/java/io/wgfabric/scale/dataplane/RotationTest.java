@@ -66,6 +66,7 @@ final class RotationTest {
 
     @Test
     @Order(1)
+    @Tag("smoke")
     void rotationsByHandLoseNothing() {
         assertFlawless(talking("by hand", Set.of(), talk -> {
             return "rotations: " + Times.text(rotations.byHand(peer(1), ROTATIONS));

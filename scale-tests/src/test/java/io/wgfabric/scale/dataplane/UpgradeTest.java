@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three managers and ten peers go from the package of 0.1.0 to that of this build and back, one at a time, by the
  * runbook, while each peer pings the next. {@code .ci/packages repository} makes both packages.
  */
-@Tag("drills")
+@Tag("upgrade")
 final class UpgradeTest {
     private static final Path PACKAGES = Path.of("../target/packages");
     private static final String OLD = "0.1.0";

@@ -10,16 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Makes the pictures of docs/TERMINAL.md, from real terminals:
- * {@code mvn -Prunbook … -Dpictures=true -Dtest=PicturesTest}.
+ * Renders the terminal screenshots of docs/TERMINAL.md from real commands. They are written to {@code
+ * target/screenshots}, or to the directory in {@code -Dterminal.screenshots}.
  */
-@Tag("runbook")
-@EnabledIfSystemProperty(named = "pictures", matches = "true")
+@Tag("screenshots")
 final class PicturesTest {
-    private static final Path FOLDER = Path.of("..", "docs", "terminal");
+    private static final Path FOLDER = Path.of(System.getProperty("terminal.screenshots", "target/screenshots"));
     private static final String ON_A_TERMINAL = "FABRIC_JAVA_OPTS=-Dfabric.terminal=true TERM=xterm ";
 
     private static final List<String> STAGE = List.of(

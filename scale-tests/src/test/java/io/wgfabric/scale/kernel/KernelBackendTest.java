@@ -28,7 +28,7 @@ final class KernelBackendTest {
      * The time for the whole story. Without KVM, on a machine that has other things to do as well, everything takes ten
      * to twenty times as long.
      */
-    private static final int LIMIT_SECONDS = Integer.getInteger("kernel.limit", 1800);
+    private static final int LIMIT_SECONDS = Integer.getInteger("kernel.limit", 1620);
 
     private static final int BUILD_SECONDS = 300;
 

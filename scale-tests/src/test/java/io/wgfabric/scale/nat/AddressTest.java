@@ -57,7 +57,7 @@ abstract class AddressTest extends LabTest {
             control.add(Times.since(start));
         }
         table.row(moved, named, Times.worst(pairs), Times.median(control), Times.worst(control));
-        assertAtMost(10, Times.worst(control));
+        latencyTarget("reconnect after an address change of " + moved, 10, Times.worst(control));
         assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 }

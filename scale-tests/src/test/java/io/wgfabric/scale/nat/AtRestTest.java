@@ -15,10 +15,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Nodes at rest leave out heartbeats and looks at their peers. Faults still show as soon as they would without that. */
+@Tag("presence")
 final class AtRestTest extends LabTest {
     /** With so many peers, one at rest compares all of its pairs every 15 s. */
     private static final int PEERS = 18;
@@ -84,7 +86,7 @@ final class AtRestTest extends LabTest {
 
     @Test
     @Order(2)
-    void aPulledCableAndAFrozenAgentShowWithinFifteenSeconds() {
+    void aPulledCableAndAFrozenAgentAreReportedOffline() {
         FabricNode pulled = peers.get(0);
         FabricNode frozen = peers.get(1);
         pulled.cut();
@@ -99,7 +101,7 @@ final class AtRestTest extends LabTest {
         pulled.heal();
         frozen.unpause();
         table.row("a pulled cable and a frozen agent show after", shown);
-        assertAtMost(15, shown);
+        latencyTarget("failed nodes are reported offline", 15, shown);
         await("both are back", () -> named(fabric.managers(), "offline"::equals).isEmpty());
     }
 
@@ -112,7 +114,7 @@ final class AtRestTest extends LabTest {
         try (Flow unanswered = one.echo(other.v4(), Duration.ofSeconds(1))) {
             Duration back = await("the entry is back", () -> one.isDirect(other));
             table.row("an entry that was removed is back after", back);
-            assertAtMost(7, back);
+            latencyTarget("a deleted peer entry is restored", 7, back);
             unanswered.awaitAnswers(1);
         }
     }

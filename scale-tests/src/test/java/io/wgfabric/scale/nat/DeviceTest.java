@@ -11,9 +11,11 @@ import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Devices use their files with wg-quick, as they are. It needs the packages dnsmasq-base and bind9-dnsutils. */
+@Tag("devices")
 final class DeviceTest extends LabTest {
     private static final String PUBLIC = "192.0.2.53";
     private static final int PORT = 5432;

@@ -10,9 +10,11 @@ import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A firewall comes between two peers: a rule at one end drops what WireGuard sends to the other, or gets from it. */
+@Tag("roaming")
 final class DirectWayTest extends LabTest {
     /** {@code -Ddirect.rounds=20} makes the table of docs/DATAPLANE.md. */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);
@@ -58,8 +60,8 @@ final class DirectWayTest extends LabTest {
             table.row(end + (incoming ? ", incoming" : ", outgoing"), silences.get(round), took, count);
             assertTrue(count.lost() <= 1, "at most the packet that is on its way: " + count);
         }
-        assertAtMost(3, Times.median(silences));
-        assertAtMost(6, Times.worst(silences));
+        latencyTarget("failover to a relay, median", 3, Times.median(silences));
+        latencyTarget("failover to a relay, worst", 6, Times.worst(silences));
         assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 
@@ -70,7 +72,7 @@ final class DirectWayTest extends LabTest {
             FabricNode end = round % 2 == 0 ? a : b;
             Duration known = cut(end, true);
             table.row(end + ", at rest", known, mend(end), "-");
-            assertAtMost(15, known);
+            latencyTarget("an idle path is detected as dead", 15, known);
         }
     }
 

@@ -14,12 +14,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A peer reaches the internet through an exit node. The internet is a host that only the exit node has a route to.
  * After each story no packet may have left the peer by its own line.
  */
+@Tag("routing")
 final class ExitTest extends LabTest {
     private static final Address WEB = Address.parse("192.0.2.77");
     private static final Address WEB_V6 = Address.parse("2001:db8:77::2");

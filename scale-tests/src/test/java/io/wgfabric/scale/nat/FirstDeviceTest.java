@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new user has one manager and adds a phone, with no other setting. */
+@Tag("devices")
+@Tag("smoke")
 final class FirstDeviceTest extends LabTest {
     FirstDeviceTest() {
         super(1, "step", "takes");

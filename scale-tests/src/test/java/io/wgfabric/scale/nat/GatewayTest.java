@@ -16,9 +16,11 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The clients of a WireGuard server are imported, go on with their files, and lose one of their two gateways. */
+@Tag("devices")
 final class GatewayTest extends LabTest {
     /** {@code -Dgateway.devices=50} runs it at full size. */
     private static final int DEVICES = Integer.getInteger("gateway.devices", 4);
@@ -107,7 +109,7 @@ final class GatewayTest extends LabTest {
         network.addAddress(old, FLOATING);
         wgQuick(old, file);
         awaitAll(SERVER);
-        assertAtMost(30, during("the old server is replaced", SERVER, () -> {
+        latencyTarget("server migration", 30, during("the old server is replaced", SERVER, () -> {
             System.out.println(
                     fabric.manager().fabric("device", "import", file, "--gateway", "gw-1", "--gateway", "gw-2"));
             old.powerOff();
@@ -131,7 +133,8 @@ final class GatewayTest extends LabTest {
     @Order(3)
     @Test
     void theOtherGatewayCallsTheDevicesOfADeadOne() {
-        assertAtMost(20, during("a gateway dies, the other one calls", db.v4(), first.host()::powerOff));
+        latencyTarget(
+                "gateway failover", 20, during("a gateway dies, the other one calls", db.v4(), first.host()::powerOff));
         assertEquals(Duration.ZERO, during("it comes back", db.v4(), () -> startAgain(first)));
     }
 
@@ -140,11 +143,12 @@ final class GatewayTest extends LabTest {
     void devicesThatCannotBeCalledLookTheNameUpAgain() {
         devices.forEach(device -> device.nft(
                 "table inet nat { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }"));
-        assertAtMost(30, during("a gateway dies, the name is looked up again", db.v4(), () -> {
-            second.host().powerOff();
-            devices.forEach(
-                    device -> device.sh("wg set home peer $(wg show home peers) endpoint vpn.example.org:51900"));
-        }));
+        latencyTarget(
+                "gateway failover by DNS", 30, during("a gateway dies, the name is looked up again", db.v4(), () -> {
+                    second.host().powerOff();
+                    devices.forEach(device ->
+                            device.sh("wg set home peer $(wg show home peers) endpoint vpn.example.org:51900"));
+                }));
         startAgain(second);
     }
 
@@ -153,9 +157,10 @@ final class GatewayTest extends LabTest {
     void devicesThatDoNothingFollowAFloatingAddress() {
         // Each device still remembers its flow with the second gateway, and would let its call in.
         devices.forEach(device -> device.nft("add rule inet nat in ip saddr " + second.address() + " drop"));
-        assertAtMost(30, during("a gateway dies, its address moves", db.v4(), () -> {
-            first.host().powerOff();
-            network.addAddress(second.host(), FLOATING);
-        }));
+        latencyTarget(
+                "gateway failover by floating address", 30, during("a gateway dies, its address moves", db.v4(), () -> {
+                    first.host().powerOff();
+                    network.addAddress(second.host(), FLOATING);
+                }));
     }
 }

@@ -13,9 +13,11 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three managers are the hubs of two spokes, and behind one of these is a printer. */
+@Tag("routing")
 final class HubTest extends LabTest {
     private final FabricNode spoke = peer("s1");
     private final FabricNode router = peer("s2");
@@ -98,7 +100,10 @@ final class HubTest extends LabTest {
     void anotherHubTakesOver_andTheFirstOneCarriesAgainWhenItIsBack() {
         FabricNode first = hub().orElseThrow();
         // Three echo requests are lost and nothing is heard for 8 s; then both ends move.
-        assertAtMost(20, during("the hub's cable is pulled", first::cut).longest());
+        latencyTarget(
+                "hub failover",
+                20,
+                during("the hub's cable is pulled", first::cut).longest());
         during("it is plugged in again", () -> {
             first.heal();
             await("it carries again", () -> hub().equals(Optional.of(first)));
@@ -108,8 +113,14 @@ final class HubTest extends LabTest {
     @Order(6)
     @Test
     void theTopologyChangesWhileItRuns() {
-        assertAtMost(2, during("hub becomes mesh", () -> become("mesh")).longest());
-        assertAtMost(2, during("mesh becomes hub", () -> become("hub")).longest());
+        latencyTarget(
+                "switch from hub to mesh",
+                2,
+                during("hub becomes mesh", () -> become("mesh")).longest());
+        latencyTarget(
+                "switch from mesh to hub",
+                2,
+                during("mesh becomes hub", () -> become("hub")).longest());
     }
 
     @Order(7)

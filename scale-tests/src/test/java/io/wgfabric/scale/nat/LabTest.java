@@ -1,9 +1,8 @@
 package io.wgfabric.scale.nat;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -17,12 +16,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tells stories of one fabric in network namespaces, in their order, and prints a table. Needs root and nft. */
-@Tag("nat")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class LabTest {
@@ -132,7 +129,7 @@ abstract class LabTest {
                 fabric.ask("node", "show", device.name()).at("/addresses/0").asString());
     }
 
-    static void assertAtMost(int seconds, Duration time) {
-        assertTrue(time.compareTo(Duration.ofSeconds(seconds)) <= 0, time + " is more than " + seconds + " s");
+    static void latencyTarget(String name, int seconds, Duration measured) {
+        LatencyTarget.check(name, Duration.ofSeconds(seconds), measured);
     }
 }

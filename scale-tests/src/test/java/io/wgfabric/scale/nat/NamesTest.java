@@ -16,12 +16,14 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Programs find the fabric's names on hosts with each kind of resolver. Needs curl, dig, dnsmasq, D-Bus and
  * NetworkManager. The packages of the other resolvers exclude each other, so they are fetched, and seen by one host each.
  */
+@Tag("dns")
 final class NamesTest extends LabTest {
     private static final int RECORDS = 990;
     private static final String PUBLIC = "192.0.2.53";

@@ -17,13 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two new peers for each story find a way through the NATs between them, direct or relayed. */
+@Tag("nat")
 final class NatTest extends LabTest {
-    /** The longest outage in seconds: a dead way is noticed within 15 s; then the new one is told, and tried. */
+    /** The outage target in seconds: up to 15 s to detect a dead path, then the new endpoint is tried. */
     private static final int OUTAGE = 20;
 
     /** The one story whose pair never meets. */
@@ -91,14 +93,17 @@ final class NatTest extends LabTest {
     }
 
     @Test
+    @Tag("smoke")
     void twoPeersBehindNatsMeet() {
-        assertAtMost(
+        latencyTarget(
+                "switch to a direct path between NATs",
                 1,
                 meet("both behind NATs", site(INDEPENDENT), site(INDEPENDENT), this::awaitDirect)
                         .longest());
     }
 
     @Test
+    @Tag("smoke")
     void twoPeersBehindSymmetricNatsAreRelayedWithoutALoss() {
         Runnable stay = () -> assertFalse(Await.holds(STAYS, this::isDirect));
         assertEquals(0, meet(RELAYED, site(DEPENDENT), site(DEPENDENT), stay).lost());
@@ -107,7 +112,8 @@ final class NatTest extends LabTest {
     @Test
     void aNatThatRebootsCostsAShortOutage() {
         Runnable reboot = disturb(() -> nats.get(1).reboot(INDEPENDENT));
-        assertAtMost(
+        latencyTarget(
+                "NAT reboot",
                 OUTAGE,
                 meet("a NAT reboots", site(INDEPENDENT), site(INDEPENDENT), reboot)
                         .longest());
@@ -117,8 +123,10 @@ final class NatTest extends LabTest {
     void anAddressThatChangesCostsNothingThatLasts() {
         LabHost moving = site(null);
         Runnable move = disturb(() -> network.move(moving, Address.parse("203.0.113.1")));
-        assertAtMost(
-                OUTAGE, meet("an address changes", site(null), moving, move).longest());
+        latencyTarget(
+                "address change",
+                OUTAGE,
+                meet("an address changes", site(null), moving, move).longest());
     }
 
     @Test
@@ -128,7 +136,8 @@ final class NatTest extends LabTest {
             nats.forEach(nat -> nat.reboot(INDEPENDENT));
             awaitDirect();
         };
-        assertAtMost(
+        latencyTarget(
+                "switch after the NAT type changes",
                 OUTAGE,
                 meet("NATs become direct", site(DEPENDENT), site(DEPENDENT), change)
                         .longest());
@@ -140,8 +149,10 @@ final class NatTest extends LabTest {
         LabHost other = site(DEPENDENT);
         network.addAddress(one, Address.parse("2001:db8:1::" + sites));
         network.addAddress(other, Address.parse("2001:db8:2::" + sites));
-        assertAtMost(
-                1, meet("symmetric, with IPv6", one, other, this::awaitDirect).longest());
+        latencyTarget(
+                "switch to a direct IPv6 path",
+                1,
+                meet("symmetric, with IPv6", one, other, this::awaitDirect).longest());
     }
 
     @Test

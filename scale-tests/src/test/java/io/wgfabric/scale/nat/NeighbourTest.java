@@ -3,7 +3,6 @@ package io.wgfabric.scale.nat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * a new peer, which also offers the network behind it, and another peer talks with both all the time. The pool lies in
  * 100.64.0.0/10, as that of old clusters does, since more neighbours are in its way there.
  */
+@Tag("coexistence")
 final class NeighbourTest extends LabTest {
     private static final Duration INTERVAL = Duration.ofMillis(50);
     private static final Duration HEALING = Duration.ofSeconds(20);
@@ -102,10 +103,11 @@ final class NeighbourTest extends LabTest {
 
         String doctor = doctor(host);
         long clear = inClear(host) - before;
+        direct.awaitAnswers(10);
         Duration silence = direct.stop().longest();
         table.row(neighbour.title(), silence, beyond.stop().longest(), well ? "well" : "down", clear, doctor);
         assertEquals(0, clear);
-        assertAtMost(2, silence);
+        latencyTarget("outage when " + neighbour + " starts", 2, silence);
         assertTrue(well || (neighbour.closes() && doctor.contains("firewall")), doctor);
     }
 
@@ -133,7 +135,6 @@ final class NeighbourTest extends LabTest {
 
     @Test
     void aSecondNamespaceWithTheSameSocketsIsRefusedBeforeItsTokenIsUsed() {
-        assumeFalse(network.kernelHasWireGuard(), "the kernel's WireGuard has no sockets");
         FabricNode second = fabric.prepare(Role.PEER, host("second"));
         second.host()
                 .wrap(Shell.words(
@@ -143,6 +144,12 @@ final class NeighbourTest extends LabTest {
                         other.host().sockets()));
         JoinToken token = fabric.createToken(Role.PEER, 1);
         second.begin(token);
+        if (network.kernelHasWireGuard()) {
+            // The kernel backend has no sockets, so there is nothing to conflict with.
+            second.awaitUp();
+            second.machine().awaitAnswer(other.v4());
+            return;
+        }
         assertEquals(1, second.machine().awaitEnd());
         assertEquals(0, fabric.ask("token", "show", token.id()).path("used").asInt());
         assertTrue(other.reaches(fabric.manager().v4()));

@@ -14,12 +14,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Connections try who reaches what by an access policy: a manager, a web server, a database, a laptop, and a printer
  * behind the database's machine. Each is compared with the rules as written out by hand, and with what managers explain.
  */
+@Tag("policy")
 final class PolicyTest extends LabTest {
     private static final String POLICY = """
             groups:

@@ -6,9 +6,11 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.netns.LabHost;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node is reached at the second address of its machine, as at the floating address of a cloud. */
+@Tag("roaming")
 final class SecondAddressTest extends LabTest {
     private static final Address FLOATING = Address.parse("203.0.113.9");
 

@@ -15,9 +15,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two routers lead to one site, and the one in use fails. */
+@Tag("routing")
 final class SiteTest extends LabTest {
     /** {@code -Dsite.rounds=20} runs it at full size. */
     private static final int ROUNDS = Integer.getInteger("site.rounds", 2);
@@ -68,7 +70,7 @@ final class SiteTest extends LabTest {
             Collections.reverse(routers);
         }
         table.row(fault, ROUNDS, Times.median(silences), Times.worst(silences), lost);
-        assertAtMost(seconds, Times.worst(silences));
+        latencyTarget("failover when a subnet router " + fault, seconds, Times.worst(silences));
         assertEquals(0, lost);
     }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A new access policy reaches many peers of one mesh. Each peer needs some 120 MiB. The time of a peer is when its kernel
  * tells {@code nft monitor} of the new rules, since asking a hundred kernels again and again would slow the agents down.
  */
+@Tag("policy")
 final class SpreadTest extends LabTest {
     /** {@code -Dspread.peers=100} runs it at full size. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
@@ -64,7 +66,7 @@ final class SpreadTest extends LabTest {
                 .sorted()
                 .toList();
         table.row(PEERS, rules, command, times.get(0), times.get(PEERS / 2), times.get(PEERS - 1));
-        assertAtMost(20, times.get(PEERS - 1));
+        latencyTarget("policy of " + rules + " rules reaches all peers", 20, times.get(PEERS - 1));
     }
 
     private Instant awaitRules(FabricNode peer) {

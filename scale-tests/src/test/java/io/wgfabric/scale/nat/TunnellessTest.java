@@ -6,9 +6,11 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.Nat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A manager without a tunnel neither sees nor relays its peers. Its STUN server tells one that it is behind a NAT. */
+@Tag("nat")
 final class TunnellessTest extends LabTest {
     TunnellessTest() {
         super(FabricCluster.of(1, 2).routed().open(), "first answer after");

@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +51,7 @@ final class KeyHuntTest {
     }
 
     @Test
+    @Tag("host")
     void theMemoryOfAnotherProcessIsSearched() throws Exception {
         String secret = "a secret that only the other process holds";
         KeyHunt inMemory = new KeyHunt();
@@ -61,8 +62,6 @@ final class KeyHuntTest {
         Process other = builder.start();
         try {
             assertEquals("ready", other.inputReader().readLine());
-            Assumptions.assumeTrue(
-                    Files.isReadable(Path.of("/proc/" + other.pid() + "/mem")), "skipped: memory may not be read here");
             assertEquals(Set.of("other"), inMemory.inMemory(other.pid()));
         } finally {
             other.destroyForcibly().waitFor();

@@ -16,24 +16,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests with real namespaces; skipped where there can be none. */
+/** Tests with real namespaces. Needs root. */
 @Timeout(60)
+@Tag("host")
 final class LabNetworkTest {
     private static final Address ONE = Address.parse("10.77.0.1");
     private static final Address TWO = Address.parse("10.77.9.2");
     private static final Address NOBODY = Address.parse("10.77.9.3");
-
-    @BeforeAll
-    static void skipWhereThereCanBeNone() {
-        LabNetwork.whyNot().ifPresent(why -> Assumptions.abort("skipped: " + why));
-    }
 
     @ParameterizedTest
     @EnumSource

@@ -2,21 +2,23 @@ package io.wgfabric.simulation.world;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that what a log on a real file system has acknowledged survives a power failure. */
+@Tag("host")
 class PowerCutTest {
 
     @BeforeAll
     static void mayMount() {
-        Assumptions.assumeTrue(PowerCut.isPossible(), "skipped: needs root, mkfs.ext4 and a loop device");
+        assertTrue(PowerCut.isPossible(), "needs root, mkfs.ext4 and a loop device");
     }
 
     @Test

@@ -26,13 +26,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Signs people in at a real Keycloak, in a real browser and in a terminal; {@code -Pkeycloak} runs it. */
+/** Signs people in at a real Keycloak, in a real browser and in a terminal. Needs {@code -Pkeycloak}. */
 @Timeout(600)
-class KeycloakSignIn {
+@Tag("keycloak")
+class KeycloakSignInTest {
     private static final Duration RECHECK = Duration.ofSeconds(10);
 
     /** The time by which the page learns of a refusal later: it asks every three seconds, on a machine that is busy. */

@@ -15,16 +15,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Scans a manager's REST interface with {@code testssl.sh}. It needs Debian's package of that name and a minute or two,
- * so it runs with {@code -Poutside} alone; without the program it fails and says so.
- */
+/** Scans a manager's REST interface with {@code testssl.sh}, from the Debian package of that name. */
 @Timeout(780)
-class TlsScanCheck {
+@Tag("interop")
+class TlsScanTest {
     private static final Set<String> ABOVE_LOW = Set.of("MEDIUM", "HIGH", "CRITICAL", "WARN", "FATAL");
 
     /** A row in the table of accepted findings. */

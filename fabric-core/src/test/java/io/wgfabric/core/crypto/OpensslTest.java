@@ -16,13 +16,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OpenSSL believes our certificates, held to RFC 5280 as strictly as Python does by itself from 3.13 on. */
 @Timeout(60)
-class OpensslCheck {
+@Tag("interop")
+class OpensslTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
     @TempDir

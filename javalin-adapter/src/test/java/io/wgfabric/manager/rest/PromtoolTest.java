@@ -23,16 +23,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks the metrics of managers and agents, and the alerts, with {@code promtool}. It needs Debian's package
- * {@code prometheus}, so it runs with {@code -Poutside} alone; without the program it fails and says so.
+ * {@code prometheus}.
  */
 @Timeout(120)
-class PrometheusCheck {
+@Tag("interop")
+class PromtoolTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path root;

@@ -33,13 +33,15 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Does in a real browser, at real managers, what an operator does at the web page. */
 @Timeout(300)
-class WebPageCheck {
+@Tag("browser")
+class WebPageBrowserTest {
     private static final double PATIENCE_MILLIS = 60_000;
 
     @TempDir

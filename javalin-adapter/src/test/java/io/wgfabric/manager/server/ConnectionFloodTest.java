@@ -23,6 +23,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +34,8 @@ import tools.jackson.databind.JsonNode;
  * get, and send on each a request that anybody may send. With 3,072 of them from three addresses a manager had ended
  * for want of memory.
  */
-class CrowdCheck {
+@Tag("integration")
+class ConnectionFloodTest {
     private static final int STRANGERS = 3_072;
     private static final int ADDRESSES = 3;
     private static final int THREADS = 4;
@@ -76,7 +78,10 @@ class CrowdCheck {
             }
             millis.add(askAsOperator(manager));
 
-            assertEquals(STRANGERS, strangers.stream().filter(CrowdCheck::get).count(), "each was served");
+            assertEquals(
+                    STRANGERS,
+                    strangers.stream().filter(ConnectionFloodTest::get).count(),
+                    "each was served");
             Collections.sort(millis);
             System.out.println("figure: beside " + STRANGERS + " connections of strangers " + millis.size()
                     + " requests of an operator were answered, median " + millis.get(millis.size() / 2) + " ms, worst "

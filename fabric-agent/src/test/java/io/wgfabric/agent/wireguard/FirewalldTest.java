@@ -12,16 +12,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks the rules with firewalld itself, in a network namespace and with a message bus of its own. Nothing here
- * installs it, since its package starts it on the machine. Needs root, firewalld and dbus-daemon:
- * {@code mvn -pl fabric-agent -am test -Dtest=FirewalldCheck -Dsurefire.failIfNoSpecifiedTests=false}.
+ * Checks the rules with firewalld itself, in a network namespace and with a message bus of its own. Needs root,
+ * firewalld and dbus-daemon.
  */
-class FirewalldCheck {
+@Tag("coexistence")
+class FirewalldTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
 
     @TempDir
@@ -37,14 +37,14 @@ class FirewalldCheck {
     @Test
     void nodesReachEachOtherPastFirewalld() throws IOException {
         for (String program : List.of("firewalld", "dbus-daemon")) {
-            Assumptions.assumeTrue(Commands.locate(program) != null, "skipped: '" + program + "' is not installed");
+            assertTrue(Commands.locate(program) != null, "'" + program + "' is not installed");
         }
         String bus = "unix:path=" + folder.resolve("bus");
         Path config = Files.writeString(
                 folder.resolve("bus.conf"),
                 "<busconfig><listen>" + bus + "</listen><policy context='default'><allow user='*'/><allow own='*'/>"
                         + "<allow send_destination='*' eavesdrop='true'/><allow eavesdrop='true'/></policy></busconfig>");
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node one = lab.add("a");
             Lab.Node other = lab.add("b");
             lab.settle();

@@ -27,9 +27,9 @@ import javax.imageio.ImageWriteParam;
 import javax.imageio.ImageWriter;
 import javax.imageio.stream.ImageOutputStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -37,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
  * to put them. Managers and nodes are real but for their interfaces, see {@link Fixture}.
  */
 @Timeout(600)
-class ScreenshotsCheck {
+@Tag("browser")
+class ScreenshotsTest {
     private static final Path FOLDER = Path.of(System.getProperty("ui.screenshots", "target/screenshots"));
     private static final long MOST_BYTES = 150 * 1024;
     private static final double PATIENCE_MILLIS = 90_000;
@@ -203,12 +204,9 @@ class ScreenshotsCheck {
         }
     }
 
-    /** This takes too long for a test that runs each time: one thread sends the heartbeats of a hundred nodes. */
+    /** Slow: one thread sends the heartbeats of 100 nodes. */
     @Test
-    @EnabledIfSystemProperty(
-            named = "ui.screenshots",
-            matches = ".+",
-            disabledReason = "the pictures of a hundred nodes are taken with -Dui.screenshots=FOLDER alone")
+    @Tag("screenshots")
     void hundredNodes() throws Exception {
         try (Browser browser = new Browser();
                 Fixture fabric = fabric("many", 3)) {

@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Prints the throughput of TCP without a packet filter and with filters of more and more rules, in turns. The link is
- * within the kernel, so that nothing but the filter costs much. Needs root, nft and iperf3:
- * {@code mvn -pl fabric-agent -am test -Dtest=PacketFilterSpeed -Dsurefire.failIfNoSpecifiedTests=false}.
+ * within the kernel, so that nothing but the filter costs much. Needs root, nft and iperf3.
  */
-class PacketFilterSpeed {
+@Tag("benchmark")
+class PacketFilterThroughputTest {
     private static final Pattern RECEIVED = Pattern.compile("([0-9.]+) Gbits/sec +receiver");
     private static final int PORT = 5_201;
 
@@ -34,7 +35,7 @@ class PacketFilterSpeed {
 
     @Test
     void throughputByTheNumberOfRules() {
-        try (Lab lab = Lab.openOrSkip()) {
+        try (Lab lab = Lab.open()) {
             Lab.Node server = lab.add("s");
             Lab.Node client = lab.add("c");
             server.run("iperf3", "-s", "-D");

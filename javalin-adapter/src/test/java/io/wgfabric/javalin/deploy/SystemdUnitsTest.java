@@ -10,16 +10,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks the units with {@code systemd-analyze}. That program is in Debian's package {@code systemd}, so this runs with
- * {@code -Poutside} alone; without the program it fails and says so.
- */
+/** Checks the units with {@code systemd-analyze}, from Debian's package {@code systemd}. */
 @Timeout(120)
-class SystemdCheck {
+@Tag("interop")
+class SystemdUnitsTest {
     /** The exposure that {@code deploy/systemd/README.md} tells, in tenths; 100 is a service with no limit at all. */
     private static final String EXPOSURE = "27";
 

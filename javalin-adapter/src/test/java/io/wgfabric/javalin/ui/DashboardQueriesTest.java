@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,11 +34,11 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Has Debian's Prometheus scrape three real managers, with the shipped configuration and alerts: every query of the
- * Grafana dashboard has data, and every alert finds its metrics. It needs the package {@code prometheus}, so it runs
- * with {@code -Poutside} alone; without the program it fails and says so.
+ * Grafana dashboard has data, and every alert finds its metrics. Needs the package {@code prometheus}.
  */
 @Timeout(360)
-class DashboardCheck {
+@Tag("interop")
+class DashboardQueriesTest {
     private static final Path DEPLOY = Path.of("..", "deploy");
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * keyboard alone.
  */
 @Timeout(300)
-class AccessibilityCheck {
+@Tag("browser")
+class AccessibilityTest {
     private static final double PATIENCE_MILLIS = 60_000;
     private static final int MOST_TABS = 40;
 

@@ -22,17 +22,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
  * A JWT library that is none of ours, {@code jose} of npm, verifies a token with the cluster's public key and refuses
- * every altered one. It needs node, npm and the registry that npm is set to, so it runs with {@code -Poutside} alone;
- * without them it fails and says so.
+ * every altered one. Needs node, npm and access to the npm registry.
  */
 @Timeout(180)
-class OutsideJwtCheck {
+@Tag("interop")
+class JoseInteropTest {
     /** The newest line that runs on Debian 12's node, which is version 18. */
     private static final String LIBRARY = "jose@5.10.0";
 

@@ -15,14 +15,15 @@ import io.wgfabric.simulation.machine.Times;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Real agents in network namespaces join a shop of three processes, which all have the same command line. Needs root:
- * {@code mvn -Poutside -pl examples -am test -Dtest=EdgeBoxesCheck -Dsurefire.failIfNoSpecifiedTests=false}.
+ * Real agents in network namespaces join a shop of three processes, which all have the same command line. Needs root.
  */
-class EdgeBoxesCheck {
+@Tag("embedding")
+class EdgeBoxesTest {
     /** The boxes of each of the two customers. */
     private static final int BOXES = Integer.getInteger("boxes", 10);
 

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Does the daily jobs of an operator at the page, each from the overview, and counts the clicks that the page gets. */
 @Timeout(300)
-class DailyJobsCheck {
+@Tag("browser")
+class DailyJobsTest {
     private static final String COUNT =
             "() => { window.clicks = 0; addEventListener('click', (event) => window.clicks += event.isTrusted, true); }";
 

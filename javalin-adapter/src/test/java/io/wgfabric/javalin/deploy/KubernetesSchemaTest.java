@@ -11,17 +11,18 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Checks the manifests of {@code deploy/kubernetes} against the schemas that Kubernetes publishes, and against each
- * other. It needs node, npm and the registry that npm is set to, so it runs with {@code -Poutside} alone; without them
- * it fails and says so.
+ * other. Needs node, npm and access to the npm registry.
  */
 @Timeout(180)
-class KubernetesCheck {
+@Tag("interop")
+class KubernetesSchemaTest {
     /**
      * The first library knows types and required fields, the second all names of fields. Both run on Debian 12's node,
      * which is version 18.

@@ -8,15 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Asks a manager with coturn's STUN client, which follows RFC 5389. It needs Debian's package {@code coturn}, so it
- * runs with {@code -Poutside} alone; without the program it fails and says so.
- */
+/** Queries a manager with the STUN client (RFC 5389) of Debian's package {@code coturn}. */
 @Timeout(60)
-class StunClientCheck {
+@Tag("interop")
+class CoturnClientTest {
     private static final Pattern REFLEXIVE = Pattern.compile("UDP reflexive addr: (\\S+):(\\d+)");
 
     @Test

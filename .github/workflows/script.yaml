@@ -1,0 +1,55 @@
+name: Run a CI script on Debian 12
+
+on:
+  workflow_call:
+    inputs:
+      script:
+        type: string
+        required: true
+      timeout-minutes:
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  script:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.timeout-minutes }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade tests build version 0.1.0 from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+      - name: Raise the neighbor table limit, which a container cannot change
+        run: sudo sysctl -w net.ipv4.neigh.default.gc_thresh3=32768
+      # The tests create network namespaces, loop devices and a Docker engine of their own.
+      - name: Run ${{ inputs.script }}
+        env:
+          SCRIPT: ${{ inputs.script }}
+        run: >-
+          docker run --rm --init --privileged --cgroupns host
+          --volume /var/lib/docker
+          --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro"
+          --volume "$PWD:/src" --workdir /src
+          --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env GIT_CONFIG_VALUE_0=/src
+          --env LANG=C.UTF-8
+          debian:12 "$SCRIPT"
+      - name: Make the logs readable
+        if: always()
+        run: sudo chown -R "$USER" .
+      - name: Upload the logs
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: |
+            target/ci/*/*.log
+            scale-tests/target/kernel.log
+            scale-tests/target/logs

@@ -1,0 +1,207 @@
+package io.wgfabric.scale.nat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.netns.LabHost;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * One scenario with real TCP connections for each network feature, on one shared cluster. The feature's own suite
+ * covers its failure modes. Needs root, nft, socat and dig.
+ */
+@Tag("features")
+final class FeaturesTest extends LabTest {
+    private static final int HTTP = 80;
+    private static final int POSTGRES = 5432;
+    private static final String SUBNET = "10.3.1.0/24";
+
+    /** The address of a lab router as the hosts behind it see it. */
+    private static final String ROUTER_ADDRESS = "169.254.2.1";
+
+    private static final String NO_CONNECTION = "";
+
+    private final FabricNode web = peer("web");
+    private final FabricNode db = peer("db");
+    private final FabricNode laptop = peer("laptop");
+
+    FeaturesTest() {
+        super(1, "event", "takes effect after");
+        listen(db.host(), HTTP);
+        listen(db.host(), POSTGRES);
+        fabric.awaitMesh().require();
+    }
+
+    /** Starts a TCP server that replies with the client's source address. */
+    private void listen(LabHost host, int port) {
+        var unused = host.spawn(
+                Map.of(),
+                fabric.logs().resolve(host.name() + "-socat-" + port + ".log"),
+                List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR"));
+        await(
+                "socat listens on " + host,
+                () -> !host.sh("ss -Hltn sport $1", port).isEmpty());
+    }
+
+    /** Adds a server that only the given node can reach. */
+    private Address serverBehind(FabricNode router, String name, String address) {
+        LabHost server = network.addBehind(router.host(), name, address);
+        listen(server, HTTP);
+        return server.address();
+    }
+
+    /** Returns the source address that the server saw, or {@link #NO_CONNECTION}. */
+    private static String connect(FabricNode client, Object server, int port) {
+        return client.run("timeout", "2", "bash", "-c", "cat </dev/tcp/" + server + "/" + port)
+                .out()
+                .strip();
+    }
+
+    private static Duration awaitConnection(FabricNode client, Object server, int port, Object expectedSource) {
+        return await(
+                "%s connects to %s:%d from %s".formatted(client, server, port, expectedSource),
+                () -> connect(client, server, port).equals(expectedSource.toString()));
+    }
+
+    private static Duration awaitNoConnection(FabricNode client, Object server, int port) {
+        return await(
+                "%s cannot connect to %s:%d".formatted(client, server, port),
+                () -> connect(client, server, port).equals(NO_CONNECTION));
+    }
+
+    @Order(1)
+    @Test
+    void nodeNamesAndRecordsResolve() {
+        awaitConnection(web, "db", POSTGRES, web.v4());
+
+        fabric.ask("dns", "add", "orders", "CNAME", "db");
+
+        table.row("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));
+        assertEquals(
+                db.v4().toString(),
+                web.host().sh("dig +short -p 51818 @$1 orders.fabric.internal | tail -n 1", web.v4()));
+    }
+
+    @Order(2)
+    @Test
+    void subnetIsReachableOnlyWhileItsRouteIsApproved() {
+        Address printer = serverBehind(db, "printer", "10.3.1.2");
+        db.fabric("peer", "offer", SUBNET);
+        assertTrue(hearManagers(List.of(laptop, db)));
+        assertEquals(NO_CONNECTION, connect(laptop, printer, HTTP));
+
+        approve(db, SUBNET);
+        table.row("route approved", awaitConnection(laptop, printer, HTTP, ROUTER_ADDRESS));
+
+        approve(db, "none");
+        table.row("route withdrawn", awaitNoConnection(laptop, printer, HTTP));
+    }
+
+    @Order(3)
+    @Test
+    void exitNodeCarriesInternetTrafficOnlyWhileSelected() {
+        Address internet = serverBehind(web, "internet", "192.0.2.77");
+        route(web, "0.0.0.0/0");
+        assertTrue(hearManagers(List.of(laptop, web)));
+        assertEquals(NO_CONNECTION, connect(laptop, internet, HTTP));
+
+        laptop.fabric("peer", "exit", web);
+        table.row("exit node selected", awaitConnection(laptop, internet, HTTP, ROUTER_ADDRESS));
+
+        laptop.fabric("peer", "exit", "off");
+        table.row("exit node deselected", awaitNoConnection(laptop, internet, HTTP));
+    }
+
+    @Order(4)
+    @Test
+    void policyAllowsOnlyListedSourcesAndPorts() {
+        awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
+        fabric.ask("node", "tag", "web", "+web");
+        Path policy = Trees.write(network.folder().resolve("policy.yaml"), """
+                rules:
+                  - {from: ["tag:web"], to: ["node:db"], ports: [tcp/5432]}
+                """);
+
+        fabric.ask("policy", "set", policy.toString());
+
+        // A single timeout could be a slow machine, so wait for the filter itself.
+        table.row(
+                "policy set",
+                await(
+                        "db has installed its filter",
+                        () -> db.run("nft", "list", "table", "inet", "wgfabric_wgf0")
+                                .out()
+                                .contains(Integer.toString(POSTGRES))));
+        assertAccess(true, web, POSTGRES);
+        assertAccess(false, web, HTTP);
+        assertAccess(false, laptop, POSTGRES);
+
+        fabric.ask("policy", "revert", "0");
+        table.row("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
+    }
+
+    /** Checks that a connection to the database and the manager's explanation both give the expected result. */
+    private void assertAccess(boolean allowed, FabricNode client, int port) {
+        String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
+        assertEquals(
+                allowed, fabric.rest().decide("GET", explain, null).path("open").asBoolean(), explain);
+        if (allowed) {
+            awaitConnection(client, db.v4(), port, client.v4());
+        } else {
+            assertEquals(NO_CONNECTION, connect(client, db.v4(), port), explain);
+        }
+    }
+
+    @Order(5)
+    @Test
+    void spokesConnectThroughTheHub() {
+        LabHost hub = fabric.manager().host();
+        hub.nft(
+                "table inet lab-hub { chain count { type filter hook forward priority -10; tcp dport 5432 counter; }; }");
+
+        fabric.ask("mesh", "set", "--topology", "hub");
+
+        table.row(
+                "hub topology",
+                await("the spokes drop their direct path", () -> !web.isDirect(db) && !db.isDirect(web)));
+        awaitConnection(web, db.v4(), POSTGRES, web.v4());
+        assertTrue(hub.counted("lab-hub") > 0, "the hub forwarded the connection");
+
+        fabric.ask("mesh", "set", "--topology", "mesh");
+        table.row("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
+    }
+
+    /** The agent is stopped, as on a stolen laptop: it keeps its keys and tunnels and does not cooperate. */
+    @Order(6)
+    @Test
+    void removedPeerIsLockedOutWithoutItsCooperation() {
+        await("the laptop has a direct path", () -> laptop.isDirect(db) && db.isDirect(laptop));
+        String key = laptop.key();
+        laptop.kill();
+        awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
+
+        fabric.ask("node", "remove", laptop.name(), "--keep-token");
+
+        table.row(
+                "peer removed",
+                await(
+                        "no node has the laptop's key",
+                        () -> fabric.running().stream()
+                                .noneMatch(node -> node.host()
+                                        .sh("wg show $1 peers", FabricNode.INTERFACE)
+                                        .contains(key))));
+        assertEquals(NO_CONNECTION, connect(laptop, db.v4(), POSTGRES));
+        assertFalse(laptop.reaches(fabric.manager().v4()));
+        awaitConnection(web, db.v4(), POSTGRES, web.v4());
+    }
+}
