@@ -32,10 +32,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader in a process of its own is killed with the requests of a follower under way. */
+@Tag("integration")
 class ForwardedOnceTest {
     private static final int COMMANDS = 400;
     private static final Actor SYSTEM = Actor.system("test");

@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A founder that lost its disk, started again in the same way, takes the cluster away from nobody. */
+@Tag("integration")
 class FounderTest {
 
     @Test

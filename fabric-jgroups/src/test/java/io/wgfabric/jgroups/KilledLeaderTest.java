@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two members in processes of their own and one here; the leader is killed without a word. */
+@Tag("integration")
 class KilledLeaderTest {
     private static final Duration FAILOVER_LIMIT = Duration.ofMillis(2500);
 

@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader here whose followers, in processes of their own, stop answering all at once. */
+@Tag("integration")
 class LostMajorityTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
