@@ -62,8 +62,9 @@ final class DirectoryDisk implements Disk {
     }
 
     @Override
-    public long free() throws IOException {
-        return Files.getFileStore(directory).getUsableSpace();
+    public long free() {
+        // Files.getFileStore fails in a chroot whose root is not a mount point.
+        return directory.toFile().getUsableSpace();
     }
 
     @Override

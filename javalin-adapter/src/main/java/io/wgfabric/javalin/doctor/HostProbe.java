@@ -56,12 +56,12 @@ final class HostProbe {
     }
 
     /** Returns the free space for a folder, or for the nearest folder above it that exists, in bytes. */
-    static long free(Path folder) throws IOException {
+    static long free(Path folder) {
         Path there = folder.toAbsolutePath();
         while (there != null && !Files.exists(there)) {
             there = there.getParent();
         }
-        return there == null ? 0 : Files.getFileStore(there).getUsableSpace();
+        return there == null ? 0 : there.toFile().getUsableSpace();
     }
 
     /**
