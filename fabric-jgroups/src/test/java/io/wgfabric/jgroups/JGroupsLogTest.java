@@ -27,10 +27,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members with real JGroups on the loopback address. */
+@Tag("integration")
 class JGroupsLogTest {
     private Path directory = Path.of("");
     private Cluster cluster = new Cluster(directory);

@@ -44,6 +44,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,7 @@ class EmbeddedManagerTest {
     }
 
     @Test
+    @Tag("integration")
     void oneClusterComesOfAnyOrderARestartOfAllAndALostDisk() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);

@@ -43,6 +43,7 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -280,6 +281,7 @@ class WatchTest {
 
     /** A change needs one signature and one short line, however many watchers there are. */
     @Test
+    @Tag("integration")
     void aChangeIsSignedOnceForAHundredWatchers() throws Exception {
         growTo(100);
         LoneManager.Joined peer = manager.join("watching");
@@ -355,6 +357,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("integration")
     void aStreamShowsThatANodeAtRestIsThere() throws Exception {
         LoneManager.Joined peer = manager.join("resting");
         Client client = manager.as(peer);
@@ -427,6 +430,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("integration")
     void watchersAreSentElsewhereWhileNobodyLeads() throws Exception {
         LoneManager.Joined peer = manager.join("watching");
         try (Lines lines = new Lines(manager.as(peer))) {
@@ -449,6 +453,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("integration")
     void watchersAreSentElsewhereOnceTheReplicaHasStopped() throws Exception {
         LoneManager.Joined peer = manager.join("watching");
         try (Lines lines = new Lines(manager.as(peer))) {
@@ -521,6 +526,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("integration")
     void stalledConnectionIsDropped() throws Exception {
         // With this many nodes, of 600 bytes each, a full configuration is more than the 4 MiB that Linux buffers at
         // most.

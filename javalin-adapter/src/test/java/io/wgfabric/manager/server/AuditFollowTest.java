@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ import picocli.CommandLine;
 
 /** Tests {@code fabric audit} on a cluster that changes meanwhile. */
 @Timeout(300)
+@Tag("integration")
 class AuditFollowTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import picocli.CommandLine;
 
 /** Upgrades managers one at a time; one whose software is too old says so and does not take part. */
 @Timeout(120)
+@Tag("integration")
 class LevelUpgradeTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

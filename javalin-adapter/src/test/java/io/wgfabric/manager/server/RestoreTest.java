@@ -30,12 +30,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores a cluster from a backup after every manager is lost. */
 @Timeout(240)
+@Tag("integration")
 class RestoreTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that the simulation finds mistakes: each rule, broken on purpose, shows within a bounded number of seeds. */
+@Tag("integration")
 class BrokenRulesTest {
     private static final String RAFT = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/raft/";
     private static final String WAL = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/";
