@@ -124,7 +124,7 @@ class MountsTest {
                 assertEquals(403, agent.status("GET", "/v1/nodes/box-2", ""));
                 assertEquals(404, agent.status("GET", "/v1/nothing", ""));
                 assertEquals(kind == Server.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
-                assertEquals(413, agent.status("POST", "/v1/join", "x".repeat(Handler.MAX_BODY + 1)));
+                assertEquals(413, agent.statusOfOversizedJoin());
                 assertEquals(401, new Client(self, Tls.context(trust)).status("GET", "/v1/status", ""));
 
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
@@ -154,6 +154,22 @@ class MountsTest {
                             .method(method, BodyPublishers.ofString(body))
                             .build(),
                     answer);
+        }
+
+        /**
+         * An HTTP/2 server may reset the stream after an early response (RFC 9113 section 8.1). The client of Java 17
+         * then sometimes reports the reset instead of the response, so the request is repeated.
+         */
+        int statusOfOversizedJoin() throws Exception {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    return status("POST", "/v1/join", "x".repeat(Handler.MAX_BODY + 1));
+                } catch (IOException e) {
+                    if (attempt == 10 || !String.valueOf(e.getMessage()).contains("RST_STREAM")) {
+                        throw e;
+                    }
+                }
+            }
         }
 
         int status(String method, String path, String body) throws Exception {
