@@ -57,8 +57,11 @@ final class Managers {
         }
     }
 
-    void setWithin(List<String> managers) {
-        within = List.copyOf(managers);
+    /** Sets the overlay addresses. The order is kept if they are unchanged, so a demoted one stays last. */
+    synchronized void setWithin(List<String> managers) {
+        if (!Set.copyOf(managers).equals(Set.copyOf(within))) {
+            within = List.copyOf(managers);
+        }
     }
 
     /** Returns the addresses to ask, in their order. */
@@ -101,10 +104,15 @@ final class Managers {
         if (last != null && last.manager().equals(manager)) {
             inside = null;
         }
-        List<String> reordered = new ArrayList<>(outside);
-        if (reordered.remove(manager)) {
-            reordered.add(manager);
-            outside = List.copyOf(reordered);
+        outside = withLast(outside, manager);
+        within = withLast(within, manager);
+    }
+
+    private static List<String> withLast(List<String> addresses, String last) {
+        List<String> reordered = new ArrayList<>(addresses);
+        if (reordered.remove(last)) {
+            reordered.add(last);
         }
+        return List.copyOf(reordered);
     }
 }

@@ -19,11 +19,13 @@ class ManagersTest {
 
     @Test
     void demotedOverlayAddressIsAskedLast() {
-        managers.setWithin(List.of("10.120.0.1:7443"));
+        List<String> overlay = List.of("10.120.0.1:7443", "10.120.0.2:7443");
+        managers.setWithin(overlay);
         managers.prefer("10.120.0.1:7443");
 
         managers.demote("10.120.0.1:7443");
+        managers.setWithin(overlay);
 
-        assertEquals(List.of("m1:7443", "m2:7443", "m3:7443", "10.120.0.1:7443"), managers.asked());
+        assertEquals(List.of("m1:7443", "m2:7443", "m3:7443", "10.120.0.2:7443", "10.120.0.1:7443"), managers.asked());
     }
 }
