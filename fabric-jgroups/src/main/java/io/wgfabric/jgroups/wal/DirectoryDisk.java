@@ -62,8 +62,11 @@ final class DirectoryDisk implements Disk {
     }
 
     @Override
-    public long free() {
-        // Files.getFileStore fails in a chroot whose root is not a mount point.
+    public long free() throws IOException {
+        // Files.getFileStore fails in a chroot whose root is not a mount point. File reports every error as 0 bytes.
+        if (directory.toFile().getTotalSpace() == 0) {
+            throw new IOException("cannot read the free disk space of " + directory);
+        }
         return directory.toFile().getUsableSpace();
     }
 

@@ -56,12 +56,15 @@ final class HostProbe {
     }
 
     /** Returns the free space for a folder, or for the nearest folder above it that exists, in bytes. */
-    static long free(Path folder) {
+    static long free(Path folder) throws IOException {
         Path there = folder.toAbsolutePath();
         while (there != null && !Files.exists(there)) {
             there = there.getParent();
         }
-        return there == null ? 0 : there.toFile().getUsableSpace();
+        if (there == null || there.toFile().getTotalSpace() == 0) {
+            throw new IOException("cannot read the free disk space");
+        }
+        return there.toFile().getUsableSpace();
     }
 
     /**
