@@ -41,9 +41,10 @@ class MisplacedSecretTest {
             TreeSet<String> repeated = new TreeSet<>();
             int places = 0;
             Documented documented = Documented.of(manager);
+            Client admin = manager.operator();
             for (String route : documented.routes()) {
                 for (Map.Entry<String, Reply> asked :
-                        misplaced(manager, documented, route).entrySet()) {
+                        misplaced(manager, admin, documented, route).entrySet()) {
                     places++;
                     if (!canaries.in(asked.getValue().body()).isEmpty()) {
                         repeated.add(asked.getKey() + ": " + asked.getValue().body());
@@ -53,9 +54,7 @@ class MisplacedSecretTest {
             assertEquals(Set.of(), repeated, "if it is meant to be read by others, it is free text");
             assertTrue(places > 40, "all routes were asked, not " + places);
             manager.core.refusals().flush(manager.core.fabric(), "test");
-            assertEquals(
-                    Set.of(),
-                    canaries.in(manager.operator().ask("GET", "/metrics").body()));
+            assertEquals(Set.of(), canaries.in(admin.ask("GET", "/metrics").body()));
             byte[] state = Codec.encode(
                     manager.core.fabric().freshState().toCompletableFuture().join());
             assertEquals(Set.of(), canaries.in(state), "the audit chain is in it");
@@ -64,24 +63,25 @@ class MisplacedSecretTest {
     }
 
     /** Returns the answers of a route, by the place of the secret. */
-    private Map<String, Reply> misplaced(LoneManager manager, Documented documented, String route) throws Exception {
+    private Map<String, Reply> misplaced(LoneManager manager, Client admin, Documented documented, String route)
+            throws Exception {
         Map<String, Reply> replies = new LinkedHashMap<>();
         if (route.contains("{")) {
             String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}", secret);
-            replies.put(route + " path", ask(manager, route, path, Requests.body(route, manager)));
+            replies.put(route + " path", ask(admin, route, path, Requests.body(route, manager)));
         }
         for (String parameter : documented.query(route)) {
             String name = route + " ?" + parameter;
             if (!FREE_TEXT.contains(name)) {
                 String path = path(manager, route) + "?" + parameter + "=" + secret;
-                replies.put(name, ask(manager, route, path, Requests.body(route, manager)));
+                replies.put(name, ask(admin, route, path, Requests.body(route, manager)));
             }
         }
         String template = Requests.body(route, manager);
         if (template == null) {
             return replies;
         }
-        replies.put(route + " body", ask(manager, route, path(manager, route), '"' + secret + '"'));
+        replies.put(route + " body", ask(admin, route, path(manager, route), '"' + secret + '"'));
         for (int field = 0; field < FIELD.matcher(template).results().count(); field++) {
             String body = Objects.requireNonNull(Requests.body(route, manager));
             MatchResult found =
@@ -89,7 +89,7 @@ class MisplacedSecretTest {
             String name = route + " " + found.group(1);
             if (!FREE_TEXT.contains(name)) {
                 String changed = body.substring(0, found.start(2)) + secret + body.substring(found.end(2));
-                replies.put(name, ask(manager, route, path(manager, route), changed));
+                replies.put(name, ask(admin, route, path(manager, route), changed));
             }
         }
         return replies;
@@ -99,9 +99,8 @@ class MisplacedSecretTest {
         return Requests.path(route, Callers.newNode(manager).text(), manager);
     }
 
-    private static Reply ask(LoneManager manager, String route, String path, @Nullable String body) throws Exception {
+    private static Reply ask(Client admin, String route, String path, @Nullable String body) throws Exception {
         String method = route.substring(0, route.indexOf(' '));
-        Client admin = manager.operator();
         return body == null ? admin.ask(method, path) : admin.ask(method, path, body);
     }
 }

@@ -97,6 +97,7 @@ class OpenApiTest {
                         manager.core.self(),
                         new Heartbeat(
                                 1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs));
+        Client operator = manager.operator();
         int lists = 0;
         for (String route : documented.routes()) {
             String schema = documented
@@ -108,12 +109,11 @@ class OpenApiTest {
             }
             lists++;
             String path = route.substring(4).replace("{id}", "m1");
-            JsonNode whole = manager.operator().ask("GET", path).json().path("items");
+            JsonNode whole = operator.ask("GET", path).json().path("items");
             List<JsonNode> parts = new ArrayList<>();
             @Nullable String next = "";
             while (next != null) {
-                JsonNode part = manager.operator()
-                        .ask("GET", path + "?limit=2" + (next.isEmpty() ? "" : "&after=" + next))
+                JsonNode part = operator.ask("GET", path + "?limit=2" + (next.isEmpty() ? "" : "&after=" + next))
                         .json();
                 assertTrue(part.path("items").size() <= 2, route);
                 part.path("items").forEach(parts::add);
@@ -156,6 +156,7 @@ class OpenApiTest {
     /** The answer to a refused method lists the allowed ones (RFC 9110 section 15.5.6). */
     @Test
     void methodThatAPathDoesNotTakeIsToldWhichItTakes() throws Exception {
+        Client operator = manager.operator();
         for (Map.Entry<String, JsonNode> path :
                 documented.document().path("paths").properties()) {
             TreeSet<String> taken = new TreeSet<>();
@@ -166,7 +167,7 @@ class OpenApiTest {
             String concrete = path.getKey().replaceAll("\\{[a-z]+}", "x");
             for (String method : List.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")) {
                 if (!taken.contains(method)) {
-                    Reply reply = manager.operator().ask(method, concrete);
+                    Reply reply = operator.ask(method, concrete);
                     assertEquals(405, reply.status(), method + " " + concrete);
                     assertEquals(String.join(", ", taken), reply.allow(), method + " " + concrete);
                 }
