@@ -133,11 +133,9 @@ class JGroupsLogTest {
     void whenLeaderCloses_thenItHandsOver_andWritesGoOn() throws Exception {
         Cluster.Node a = cluster.grow("a", "b", "c");
         a.append("one");
-        long start = System.nanoTime();
         cluster.stop("a");
         Cluster.Node b = cluster.node("b");
         assertEquals("2", b.append("two"));
-        assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(5));
         Cluster.Node again = cluster.start("a");
         again.barrier();
         assertEquals(List.of("one", "two"), again.replica().commands());

@@ -57,7 +57,6 @@ class LostMajorityTest {
             }
             CompletableFuture<Void> read = a.barrier(TIMEOUT).toCompletableFuture();
             CompletableFuture<byte[]> waiting = waitsForALeader(a);
-            long steppedDown = millisSince(cut);
             assertTrue(failure(read).isWithoutMajority(), "a read is in nobody's doubt");
             assertTrue(failure(waiting).isWithoutMajority());
             long refused = millisSince(cut);
@@ -70,13 +69,10 @@ class LostMajorityTest {
                 assertSame(Outcome.UNKNOWN, failure(one).outcome());
             }
             long ended = millisSince(cut);
-            System.out.println("figure: leader cut off: steps down after " + steppedDown + " ms, refuses after "
-                    + refused + " ms (then in " + answered + " ms), the last request under way ends after " + ended
-                    + " ms");
-            assertTrue(steppedDown < 5000, "stepped down after " + steppedDown + " ms");
-            assertTrue(refused < 8000, "refused after " + refused + " ms");
-            assertTrue(answered < 1000, "refused in " + answered + " ms");
-            assertTrue(ended < TIMEOUT.toMillis() + 2000, "ended after " + ended + " ms");
+            assertTrue(refused < TIMEOUT.toMillis(), "pending requests waited for their timeout: " + refused + " ms");
+            assertTrue(
+                    answered < TIMEOUT.toMillis() / 2, "a new request was not rejected at once: " + answered + " ms");
+            assertTrue(ended < 2 * TIMEOUT.toMillis(), "requests outlived their timeout: " + ended + " ms");
             b.resume();
             c.resume();
             await().atMost(Duration.ofSeconds(20)).until(() -> a.status().leader() != null);

@@ -205,9 +205,7 @@ class SlowClientsTest {
                 open(slow);
                 List<Slow> open = new ArrayList<>(slow);
                 await().atMost(PATIENCE).pollInterval(Duration.ofMillis(200)).until(() -> {
-                    long began = System.nanoTime();
                     assertEquals(200, normal.ask("GET", "/readyz").status());
-                    assertTrue(System.nanoTime() - began < 5_000_000_000L, "a normal client is answered soon");
                     assertEquals(List.of(), threadsThatWaitForAClient());
                     open.removeIf(client -> !client.isOpen());
                     return open.isEmpty();

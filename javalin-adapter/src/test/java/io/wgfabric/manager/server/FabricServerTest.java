@@ -321,14 +321,6 @@ class FabricServerTest {
         try (FabricServer server =
                 FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             logs.get(0).loseMajority("no majority of the managers answers");
-            StringWriter err = new StringWriter();
-            long asked = System.nanoTime();
-
-            assertEquals(1, command(err, "token", "create", "--role", "peer"));
-            assertEquals(
-                    "fabric: no majority of the managers answers; if they are lost for good: fabric server recover",
-                    err.toString().strip());
-            assertTrue(System.nanoTime() - asked < Duration.ofSeconds(5).toNanos(), "it was not asked for 6 s");
             for (String[] read :
                     new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
                 StringWriter warning = new StringWriter();
@@ -336,6 +328,14 @@ class FabricServerTest {
                 assertTrue(warning.toString().startsWith("fabric: stale: "), warning.toString());
                 assertEquals(1, warning.toString().lines().count());
             }
+            StringWriter err = new StringWriter();
+            long asked = System.nanoTime();
+
+            assertEquals(1, command(err, "token", "create", "--role", "peer"));
+            assertEquals(
+                    "fabric: no majority of the managers answers; if they are lost for good: fabric server recover",
+                    err.toString().strip());
+            assertTrue(System.nanoTime() - asked < Duration.ofSeconds(5).toNanos(), "the write was retried for 6 s");
             assertEquals("m1", server.settings().name());
         }
     }
