@@ -8,18 +8,20 @@ import java.time.Duration;
 /**
  * Compares a time that an end-to-end test measured with its target.
  *
- * <p>Such times depend on the load of the machine, so a missed target is reported and does not fail the test. {@code
- * -Dbench.enforce=true} runs the same suites as a benchmark, in which it does. Thread-safe.
+ * <p>Such times depend on the load of the machine, so a narrow miss is only reported. The test fails above twice the
+ * target plus 10 s. Load does not explain that; for a target of up to 2 s, it catches a recovery that relied on
+ * WireGuard's 15 s session timeout. With {@code -Dbench.enforce=true}, every miss fails. Thread-safe.
  */
 public final class LatencyTarget {
     private static final Path REPORT = Path.of("target", "bench", "latency-targets.txt");
+    private static final Duration TOLERANCE = Duration.ofSeconds(10);
 
     private LatencyTarget() {}
 
     /**
      * Prints the comparison and appends it to {@code target/bench/latency-targets.txt}.
      *
-     * @throws AssertionError if the target is missed and {@code -Dbench.enforce=true} is set
+     * @throws AssertionError if the time is above the limit that the class describes
      */
     @SuppressWarnings("SystemOut") // .ci/lib.sh collects these lines
     public static synchronized void check(String name, Duration target, Duration measured) {
@@ -28,7 +30,10 @@ public final class LatencyTarget {
                 .formatted(met ? "met" : "missed", name, Times.text(measured), Times.text(target));
         System.out.println(line);
         Trees.append(REPORT, line + "\n");
-        if (!met && Boolean.getBoolean("bench.enforce")) {
+        Duration limit = Boolean.getBoolean("bench.enforce")
+                ? target
+                : target.multipliedBy(2).plus(TOLERANCE);
+        if (measured.compareTo(limit) > 0) {
             throw new AssertionError(line);
         }
     }
