@@ -509,9 +509,9 @@ public final class FabricCluster implements AutoCloseable {
                 : "";
     }
 
-    /** Waits until every node that runs reaches every other, for at most 90 s and one more for each node. */
+    /** Waits until every node that runs reaches every other, for at most 90 s plus 3 s per node. */
     public Reachability awaitMesh() {
-        return Reachability.await(running(), PATIENCE.plusSeconds(nodes.size()));
+        return Reachability.await(running(), PATIENCE.plusSeconds(3L * nodes.size()));
     }
 
     /** Returns the folder with the logs of the nodes; those of containers are there after {@link #close}. */

@@ -23,8 +23,8 @@ public record JoinTimes(Duration admitted, Duration handshake, Map<Address, Dura
     private static final String INTERFACE = "wgf0";
 
     /**
-     * The script that measures. It looks ten times a second, after two seconds three times a second, and for a minute
-     * at most; an event after that gets no time. Looking more often would take processor time that a hundred joining
+     * The script that measures. It looks ten times a second, after two seconds three times a second, and for three
+     * minutes at most; an event after that gets no time. Looking more often would take processor time that a hundred joining
      * nodes need themselves. A fping whose interface changes meanwhile may give up at once, so it is repeated, and says
      * again who answers.
      */
@@ -36,7 +36,7 @@ public record JoinTimes(Duration admitted, Duration handshake, Map<Address, Dura
             try() {
               n=0
               until "$@"; do
-                [ "$n" -lt 200 ] || exit 1
+                [ "$n" -lt 600 ] || exit 1
                 n=$((n + 1))
                 if [ "$n" -le 20 ]; then sleep 0.1; else sleep 0.3; fi
               done
