@@ -65,8 +65,9 @@ lane() {
   done
 }
 
+# A run with MAVEN_OPTIONS does not count, because they can make a stage smaller.
 has_passed() {
-  grep -qs '^passed ' "$results/$1.result"
+  grep -qs '^passed [^+]*$' "$results/$1.result"
 }
 
 discard_results() {

@@ -18,7 +18,6 @@ public final class Recorder implements Replica {
     private final List<String> commands = new ArrayList<>();
     private @Nullable Throwable halted;
     private int restores;
-    private boolean counting;
     private int count;
     private volatile @Nullable RuntimeException failure;
 
@@ -28,9 +27,7 @@ public final class Recorder implements Replica {
         if (thrown != null) {
             throw thrown;
         }
-        if (!counting) {
-            commands.add(new String(command, StandardCharsets.UTF_8));
-        }
+        commands.add(new String(command, StandardCharsets.UTF_8));
         return Integer.toString(++count).getBytes(StandardCharsets.UTF_8);
     }
 
@@ -83,11 +80,6 @@ public final class Recorder implements Replica {
 
     public synchronized @Nullable Throwable haltedBy() {
         return halted;
-    }
-
-    /** Counts commands from now on, and does not remember them. */
-    public synchronized void countOnly() {
-        counting = true;
     }
 
     /** Lets every command throw from now on. */

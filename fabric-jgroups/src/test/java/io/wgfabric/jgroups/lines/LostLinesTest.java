@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Writes go on when machines are pulled from the network without a word. The limit is far above what a quiet machine
- * needs, and below what is lost if a dead connection holds up a living one, which is all the time; {@link Sweep}
+ * needs, and below what is lost if a dead connection holds up a living one, which is all the time; {@link PartitionSweepTest}
  * measures.
  */
 @Tag("partitions")

@@ -3,6 +3,7 @@ package io.wgfabric.scale.docs;
 import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class StageCoverageTest {
     private static final Path ROOT = Path.of("..");
     private static final Pattern TEST_METHOD =
-            Pattern.compile("(?m)^\\s*@(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
+            Pattern.compile("@[\\w.]*\\b(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
 
     private final String stages = withoutComments(ROOT.resolve(".ci/stages"));
     private final List<Path> modules = list(ROOT).stream()
@@ -47,8 +48,9 @@ final class StageCoverageTest {
     void everyTagOfEveryModuleHasAStage() {
         for (Path module : modules) {
             Set<String> tags = new TreeSet<>();
-            testSources(module).forEach(file -> tags.addAll(matches("(?m)^\\s*@Tag\\((.+?)\\)", read(file))));
+            testSources(module).forEach(file -> tags.addAll(matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file))));
             for (String call : matches("\\bsuite ('[^']+' \\S+|\\S+ \\S+)", stages)) {
+                assertFalse(call.matches(".*& *[^! ].*"), "this selects only a part of each tag: suite " + call);
                 int split = call.lastIndexOf(' ');
                 if (isInReactor(module, matches("([\\w-]+)", call.substring(split)))) {
                     matches("(?<![!\\w])(\\w+)", call.substring(0, split)).forEach(tag -> tags.remove('"' + tag + '"'));
@@ -81,6 +83,24 @@ final class StageCoverageTest {
         }
 
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
+    }
+
+    /** A benchmark among the test sources has to be a tagged test, since no stage calls a main method there. */
+    @Test
+    void everyProgramAmongTheTestSourcesIsUsedByATest() {
+        for (Path module : modules) {
+            List<Path> sources = testSources(module);
+            for (Path program : sources) {
+                if (!name(program).endsWith("Test.java") && read(program).contains("void main(")) {
+                    Pattern use = Pattern.compile("\\b" + name(program).replace(".java", "") + "[.(]");
+                    assertTrue(
+                            sources.stream()
+                                    .anyMatch(file -> !file.equals(program)
+                                            && use.matcher(read(file)).find()),
+                            "no test uses " + program);
+                }
+            }
+        }
     }
 
     @Test
