@@ -41,6 +41,7 @@ public final class NameServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NameServer.class.getName());
     private static final int MAX_CONNECTIONS = 16;
     private static final int IDLE_MILLIS = 2_000;
+    private static final int CLOSE_TIMEOUT_MILLIS = 1_000;
     private static final int BURST_OF_A_NODE = 2_000;
     private static final int PER_SECOND_OF_A_NODE = 200;
 
@@ -57,6 +58,7 @@ public final class NameServer implements AutoCloseable {
     private final ServerSocket streams = new ServerSocket();
     private final Semaphore connections = new Semaphore(MAX_CONNECTIONS);
     private final SourceLimit limit = new SourceLimit(System::nanoTime, BURST_OF_A_NODE, PER_SECOND_OF_A_NODE);
+    private final List<Thread> listeners;
     private @Nullable Resolver resolver;
 
     /** @throws IOException if the port is taken, or this host has no such address */
@@ -67,11 +69,10 @@ public final class NameServer implements AutoCloseable {
             streams.bind(new InetSocketAddress(own.toInetAddress(), at.port()));
             datagrams.bind(streams.getLocalSocketAddress());
         } catch (IOException e) {
-            close();
+            closeSockets();
             throw e;
         }
-        daemon(() -> repeat(this::receive));
-        daemon(() -> repeat(this::accept));
+        listeners = List.of(daemon(() -> repeat(this::receive)), daemon(() -> repeat(this::accept)));
     }
 
     /**
@@ -95,10 +96,11 @@ public final class NameServer implements AutoCloseable {
         return domains;
     }
 
-    private static void daemon(Runnable task) {
+    private static Thread daemon(Runnable task) {
         Thread thread = new Thread(task, "fabric-names");
         thread.setDaemon(true);
         thread.start();
+        return thread;
     }
 
     private interface Step {
@@ -198,8 +200,21 @@ public final class NameServer implements AutoCloseable {
         }
     }
 
+    /** Stops the server and frees its port, so that another server can bind it at once. */
     @Override
     public void close() {
+        closeSockets();
+        try {
+            // The kernel keeps a closed socket bound until the thread that is blocked on it has returned.
+            for (Thread listener : listeners) {
+                listener.join(CLOSE_TIMEOUT_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void closeSockets() {
         datagrams.close();
         try {
             streams.close();

@@ -155,6 +155,15 @@ final class NameServerTest {
     }
 
     @Test
+    void portIsFreeWhenCloseReturns() throws IOException {
+        for (int i = 0; i < 200; i++) {
+            start(DNS, 1);
+            assertEquals("NOERROR #1", ask(1, "n1.fabric.internal A"));
+            servers.remove(0).close();
+        }
+    }
+
+    @Test
     void anAnswerThatFitsNoDatagramComesByTcp() throws IOException {
         start(
                 new Dns(

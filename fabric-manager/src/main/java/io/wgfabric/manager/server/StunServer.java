@@ -32,9 +32,11 @@ final class StunServer implements AutoCloseable {
 
     private static final int PER_SECOND_IN_ALL = 5_000;
 
+    private static final int CLOSE_TIMEOUT_MILLIS = 1_000;
     private static final Logger LOGGER = System.getLogger(StunServer.class.getName());
 
     private final DatagramChannel channel;
+    private final Thread thread = new Thread(this::serve, "fabric-stun");
     private final SourceLimit limit = new SourceLimit(System::nanoTime, BURST, PER_SECOND);
     private final SourceLimit inAll = new SourceLimit(System::nanoTime, BURST_IN_ALL, PER_SECOND_IN_ALL);
 
@@ -52,9 +54,8 @@ final class StunServer implements AutoCloseable {
             throw e;
         }
         StunServer server = new StunServer(channel);
-        Thread thread = new Thread(server::serve, "fabric-stun");
-        thread.setDaemon(true);
-        thread.start();
+        server.thread.setDaemon(true);
+        server.thread.start();
         return server;
     }
 
@@ -107,5 +108,11 @@ final class StunServer implements AutoCloseable {
     @Override
     public void close() throws IOException {
         channel.close();
+        try {
+            // The kernel keeps a closed socket bound until the thread that is blocked on it has returned.
+            thread.join(CLOSE_TIMEOUT_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

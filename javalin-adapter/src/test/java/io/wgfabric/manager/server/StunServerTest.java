@@ -41,6 +41,21 @@ class StunServerTest {
     }
 
     @Test
+    void portIsFreeWhenCloseReturns() throws Exception {
+        try (DatagramSocket client = socket("127.0.0.1")) {
+            for (int i = 0; i < 200; i++) {
+                int port;
+                try (StunServer server = StunServer.start("127.0.0.2", 0)) {
+                    port = server.port();
+                    assertTrue(StunClient.ask(client, at("127.0.0.2", port), PATIENCE)
+                            .isPresent());
+                }
+                new DatagramSocket(at("127.0.0.2", port)).close();
+            }
+        }
+    }
+
+    @Test
     void whatOthersSendMeanwhileIsDropped() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket stranger = socket("127.0.0.1");
