@@ -75,6 +75,11 @@ discard_results() {
   for stage; do rm -f "$results/$stage.result"; done
 }
 
+# Repeats Surefire's list of failed tests, so that the end of the output names them.
+summarize_failures() {
+  grep -hs '^\[ERROR\]   [A-Z]' "$results/$1.log" | head -n 10 | cut -c 1-300 | sed "s/^\[ERROR\]  /$1:/" || :
+}
+
 # report STAGE…: prints the table of results. Fails unless every stage has passed.
 report() {
   local stage result seconds run failed revision format='%-18s %-8s %6s %6s  %s\n' unsuccessful=() tests=0 failures=0
@@ -94,6 +99,7 @@ report() {
     printf "$format" "$stage" "$result" "$(printf '%d:%02d' $((seconds / 60)) $((seconds % 60)))" "${run/#0/-}" "$revision"
   done
   echo
+  for stage in "${unsuccessful[@]}"; do summarize_failures "$stage"; done
   echo "Tests: $((tests - failures)) passed, $failures failed"
   if [ "${#unsuccessful[@]}" -gt 0 ]; then
     echo "FAILED after $SECONDS s: ${unsuccessful[*]}"
