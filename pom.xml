@@ -579,14 +579,9 @@
   </build>
 
   <profiles>
-    <!-- A build without tests makes the programs for a user, who need not wait for Error Prone. -->
+    <!-- Adds Error Prone and NullAway, which double the compile time. The stage 'verify' of .ci/run activates it. -->
     <profile>
       <id>lint</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
       <build>
         <plugins>
           <plugin>
