@@ -18,6 +18,9 @@ import java.util.function.UnaryOperator;
 final class Cluster implements AutoCloseable {
     static final Duration LONG = Duration.ofSeconds(10);
 
+    /** JGroups learns addresses from its views, which can arrive long after the Raft log on a busy machine. */
+    static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
+
     /** A running member. */
     record Node(String id, JGroupsLog log, Recorder replica) {
         /**

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.LogStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.protocols.raft.RAFT;
@@ -18,8 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JGroupsRaftFacesTest {
-
-    private static final Duration VIEWS = Duration.ofMinutes(1);
 
     @Test
     void jgroupsRaftsOwnMethods_workOnAnyMember(@TempDir Path directory) throws Exception {
@@ -34,8 +31,8 @@ class JGroupsRaftFacesTest {
             assertArrayEquals("1".getBytes(UTF_8), answer);
             assertEquals(List.of("command"), b.replica().commands());
             assertEquals("FOLLOWER", face.role());
-            // JGroups knows addresses by views, which come later than the log on a busy machine.
-            await().atMost(VIEWS).until(() -> a.log().raft().getAddress().equals(face.leader()));
+            await().atMost(Cluster.VIEW_TIMEOUT)
+                    .until(() -> a.log().raft().getAddress().equals(face.leader()));
             assertTrue(a.log().raft().isLeader());
             assertEquals(a.log().status().term(), face.currentTerm());
             face.removeServer("b").get(10, TimeUnit.SECONDS);

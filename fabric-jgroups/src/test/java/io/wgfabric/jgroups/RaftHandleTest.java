@@ -141,7 +141,8 @@ class RaftHandleTest {
         assertNull(b.handle().setAsync(none, 0, none.length).get(10, TimeUnit.SECONDS));
         byte[] answer = b.handle().setAsync("xhitsx".getBytes(UTF_8), 1, 4).get(10, TimeUnit.SECONDS);
         assertArrayEquals(ByteBuffer.allocate(4).putInt(22).array(), answer);
-        assertEquals(a.log().channel().getAddress(), c.handle().leader());
+        await().atMost(Cluster.VIEW_TIMEOUT)
+                .until(() -> a.log().channel().getAddress().equals(c.handle().leader()));
 
         c.log().close();
         for (int i = 0; i < 3000; i++) {
