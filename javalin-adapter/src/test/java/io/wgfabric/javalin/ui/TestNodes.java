@@ -15,6 +15,8 @@ import io.wgfabric.core.wire.Version;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -121,8 +123,9 @@ final class TestNodes implements AutoCloseable {
                                         other.getValue().id()))
                         .filter(report -> report != null)
                         .toList();
-        int from = all.size() <= Heartbeat.MAX_PAIRS ? 0 : round * Heartbeat.MAX_PAIRS % all.size();
-        List<PairReport> part = all.subList(from, Math.min(all.size(), from + Heartbeat.MAX_PAIRS));
+        List<PairReport> rotated = new ArrayList<>(all);
+        Collections.rotate(rotated, -round * Heartbeat.MAX_PAIRS);
+        List<PairReport> part = rotated.subList(0, Math.min(all.size(), Heartbeat.MAX_PAIRS));
         long newest = all.stream()
                 .filter(report -> report.handshakeSeconds() != null)
                 .mapToLong(report -> report.handshakeSeconds())
