@@ -10,8 +10,10 @@ import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -25,6 +27,7 @@ import org.springframework.boot.SpringBootVersion;
 /** The programs in the documents compile and run, and the BOM has all that is published. */
 class GuideTest {
     private static final Path ROOT = Path.of("..");
+    private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(2);
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]*)</artifactId>");
     private static final Pattern CLASS = Pattern.compile("public class (\\w+)");
     private static final Pattern MODULE = Pattern.compile("<module>([^<]*)</module>");
@@ -52,16 +55,18 @@ class GuideTest {
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
         String path = folder + ":" + System.getProperty("java.class.path");
         List<String> printed = Stream.of("Tour", "Yesterday")
-                .map(name -> Shell.require(Shell.words(
-                                        Path.of(System.getProperty("java.home"), "bin", "java"),
-                                        Jvm.QUICK,
-                                        "-cp",
-                                        path,
-                                        "shop." + name)
-                                .toArray(String[]::new))
-                        .out())
+                .map(name -> run(path, "shop." + name))
                 .toList();
         assertEquals(blocks("docs/EMBEDDING.md", "text"), printed);
+    }
+
+    /** Runs a program in a new JVM, and returns its standard output. */
+    private static String run(String classPath, String mainClass) {
+        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        Shell.Result result =
+                Shell.run(PROGRAM_TIMEOUT, Map.of(), Shell.words(java, Jvm.QUICK, "-cp", classPath, mainClass));
+        assertTrue(result.ok(), result.err());
+        return result.out();
     }
 
     @Test
