@@ -579,7 +579,7 @@
   </build>
 
   <profiles>
-    <!-- Adds Error Prone and NullAway, which double the compile time. The stage 'verify' of .ci/run activates it. -->
+    <!-- Adds Error Prone and NullAway, which slow down compilation. The stage 'verify' of .ci/run activates it. -->
     <profile>
       <id>lint</id>
       <build>

@@ -161,7 +161,7 @@ final class LightAgentsTest {
         List<Usage> before = Usage.of(processes);
         Duration rest = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
         long start = System.nanoTime();
-        // A rest is a time that passes; there is nothing to wait for.
+        // This is the measurement interval for idle CPU usage, so there is no condition to await.
         Thread.sleep(rest.toMillis());
         Duration rested = Duration.ofNanos(System.nanoTime() - start);
         List<Usage> after = Usage.of(processes);
