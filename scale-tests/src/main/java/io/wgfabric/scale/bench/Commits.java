@@ -24,8 +24,8 @@ public final class Commits {
     public static void main(String[] arguments) throws Exception {
         int seconds = Run.number("seconds", 10);
         try (Run run = Run.begin("commits")) {
-            try (Members ours = Members.of(run, Members.onLoopback(), OurMember.class, 0, 0);
-                    Members stock = Members.of(run, Members.onLoopback(), StockMember.class, 0, 0);
+            try (Members ours = Members.of(run, Members.onLoopback(), OurMember.class);
+                    Members stock = Members.of(run, Members.onLoopback(), StockMember.class);
                     Members etcd = Members.etcd(run, Members.onLoopback());
                     SideBySide systems = new SideBySide(run, List.of(1, 64))) {
                 systems.connect("ours", "front", ours.leader());

@@ -34,7 +34,7 @@ public final class Joins {
                                     "-Xmx512m",
                                     "-XX:TieredStopAtLevel=" + Run.number("tier", 1)))
                             .start();
-                    Members library = Members.of(run, Members.onLoopback(), JoinMember.class, 0, 0);
+                    Members library = Members.of(run, Members.onLoopback(), JoinMember.class);
                     Members etcd = Members.etcd(run, Members.onLoopback());
                     SideBySide systems = new SideBySide(run, List.of(1, 64))) {
                 managers.ask("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));

@@ -8,29 +8,26 @@ import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.Links;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
-/** Members in network namespaces, as a client on one more host sees them: a {@link OutageProbe} or a {@link Writer}. */
+/** Members in network namespaces, as a client on one more host sees them: a {@link Writer}. */
 final class LabMembers {
     private static final long FRESH_NANOS = 300_000_000;
 
     private final Members members;
     private final Links links = new Links();
     private final int count;
-    private final int writers;
     private final ProbeLog log;
 
-    LabMembers(Members members, Class<?> client) {
+    LabMembers(Members members) {
         this.members = members;
         count = members.fronts().size();
-        writers = client == OutageProbe.class ? count : 1;
         LabHost host = members.cluster.network().add("client", "10.77.9.9");
         Links.giveUpSoon(host);
         log = new ProbeLog(host.log(), count);
         List<String> fronts = members.fronts().stream()
                 .map(front -> (members.isEtcd() ? "http://" : "") + front)
                 .toList();
-        host.spawn(Map.of(), host.log(), Jvm.main(List.of("-Xmx512m"), client, fronts));
+        host.spawn(Map.of(), host.log(), Jvm.main(List.of("-Xmx512m"), Writer.class, fronts));
         awaitCalm();
     }
 
@@ -78,9 +75,8 @@ final class LabMembers {
                 return false;
             }
         }
-        return IntStream.range(0, writers)
-                .mapToLong(now::lastAcknowledged)
-                .allMatch(last -> last >= since && System.nanoTime() - last <= FRESH_NANOS);
+        long last = now.lastAcknowledged(0);
+        return last >= since && System.nanoTime() - last <= FRESH_NANOS;
     }
 
     /** Returns the leader, once all agree on it. */

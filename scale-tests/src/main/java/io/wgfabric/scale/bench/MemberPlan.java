@@ -12,16 +12,8 @@ import java.util.List;
  * @param number the place of this one among them
  * @param front the address at which clients reach it
  * @param keys the folder of the certificate authority
- * @param electionMillis see {@link io.wgfabric.jgroups.JGroupsLog.Builder#timing}; 0 for the standard setting
  */
-record MemberPlan(
-        List<InetSocketAddress> peers,
-        int number,
-        InetSocketAddress front,
-        Path data,
-        Path keys,
-        int electionMillis,
-        int heartbeatMillis) {
+record MemberPlan(List<InetSocketAddress> peers, int number, InetSocketAddress front, Path data, Path keys) {
 
     static String id(int number) {
         return String.valueOf((char) ('a' + number));
@@ -36,20 +28,15 @@ record MemberPlan(
     }
 
     List<String> arguments() {
-        List<String> arguments = new ArrayList<>(List.of(
-                Integer.toString(number),
-                text(front),
-                data.toString(),
-                keys.toString(),
-                Integer.toString(electionMillis),
-                Integer.toString(heartbeatMillis)));
+        List<String> arguments =
+                new ArrayList<>(List.of(Integer.toString(number), text(front), data.toString(), keys.toString()));
         peers.forEach(peer -> arguments.add(text(peer)));
         return arguments;
     }
 
     static MemberPlan parse(String[] arguments) {
         List<InetSocketAddress> peers = new ArrayList<>();
-        for (int i = 6; i < arguments.length; i++) {
+        for (int i = 4; i < arguments.length; i++) {
             peers.add(address(arguments[i]));
         }
         return new MemberPlan(
@@ -57,9 +44,7 @@ record MemberPlan(
                 Integer.parseInt(arguments[0]),
                 address(arguments[1]),
                 Path.of(arguments[2]),
-                Path.of(arguments[3]),
-                Integer.parseInt(arguments[4]),
-                Integer.parseInt(arguments[5]));
+                Path.of(arguments[3]));
     }
 
     static String text(InetSocketAddress address) {

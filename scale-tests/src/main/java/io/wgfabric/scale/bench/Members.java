@@ -57,8 +57,8 @@ final class Members implements AutoCloseable {
         return FabricCluster.of(COUNT, 0).on(FabricCluster.Engine.PROCESS);
     }
 
-    /** Starts members with a {@link Front} and this timing in milliseconds, 0 for their own. */
-    static Members of(Run run, FabricCluster.Plan plan, Class<?> main, int election, int heartbeat) throws IOException {
+    /** Starts members with a {@link Front}. */
+    static Members of(Run run, FabricCluster.Plan plan, Class<?> main) throws IOException {
         Members members = new Members(run, plan, false, (number, data, all, authority) -> {
             List<InetSocketAddress> peers = all.stream()
                     .map(each -> MemberPlan.address(each + ":" + PEER_PORT))
@@ -67,7 +67,7 @@ final class Members implements AutoCloseable {
             return Jvm.main(
                     List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
                     main,
-                    new MemberPlan(peers, number, front, data, authority.folder(), election, heartbeat).arguments());
+                    new MemberPlan(peers, number, front, data, authority.folder()).arguments());
         });
         if (main != StockMember.class && main != JoinMember.class) {
             members.node(0).machine().sh("\"$@\"", Jvm.main(Members.class, members.fronts()));

@@ -59,9 +59,6 @@ public final class OurMember {
                 .directory(plan.data())
                 .members(plan::peers)
                 .tls(Authority.context(plan.keys(), plan.id()));
-        if (plan.electionMillis() > 0) {
-            builder.timing(Duration.ofMillis(plan.electionMillis()), Duration.ofMillis(plan.heartbeatMillis()));
-        }
         if (plan.number() == 0) {
             builder.bootstrap();
         }

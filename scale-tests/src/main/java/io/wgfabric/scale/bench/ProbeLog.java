@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The lines that a {@link OutageProbe} or a {@link Writer} has written so far. They are read again by each {@link #refresh};
+ * The lines that a {@link Writer} has written so far. They are read again by each {@link #refresh};
  * used by one thread.
  */
 final class ProbeLog {

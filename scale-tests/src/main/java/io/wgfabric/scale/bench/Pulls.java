@@ -120,11 +120,11 @@ public final class Pulls {
         try (Run run = Run.begin("pulls")) {
             Pulls pulls = new Pulls(run);
             for (int size : sizes) {
-                try (Members ours = Members.of(run, LabMembers.plan(size), OurMember.class, 0, 0);
+                try (Members ours = Members.of(run, LabMembers.plan(size), OurMember.class);
                         Members etcd = Members.etcd(run, LabMembers.plan(size))) {
                     Map<String, LabMembers> systems = new LinkedHashMap<>();
-                    systems.put("ours", new LabMembers(ours, Writer.class));
-                    systems.put("etcd", new LabMembers(etcd, Writer.class));
+                    systems.put("ours", new LabMembers(ours));
+                    systems.put("etcd", new LabMembers(etcd));
                     pulls.measure(systems, rounds);
                 }
             }

@@ -15,9 +15,6 @@ import java.util.Locale;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
-import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
-import org.openjdk.jmh.runner.options.OptionsBuilder;
-import org.openjdk.jmh.runner.options.TimeValue;
 
 /** One run of a measurement: its folder under {@code target}, what it prints, and its result file. */
 final class Run implements AutoCloseable {
@@ -50,18 +47,6 @@ final class Run implements AutoCloseable {
 
     static int number(String property, int otherwise) {
         return Integer.getInteger("bench." + property, otherwise);
-    }
-
-    /**
-     * Returns the common JMH options. A failing benchmark fails the run, and {@code -Dbench.millis} replaces all
-     * iterations with a single one of that length.
-     */
-    static ChainedOptionsBuilder jmh() {
-        ChainedOptionsBuilder options = new OptionsBuilder().shouldFailOnError(true);
-        int millis = number("millis", 0);
-        return millis == 0
-                ? options
-                : options.warmupIterations(0).measurementIterations(1).measurementTime(TimeValue.milliseconds(millis));
     }
 
     @SuppressWarnings("SystemOut") // a program for people
