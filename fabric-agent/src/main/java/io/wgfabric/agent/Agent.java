@@ -17,8 +17,8 @@ import io.wgfabric.agent.wireguard.Tunnels;
 import io.wgfabric.agent.wireguard.Ways;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.manager.Failover;
@@ -509,10 +509,10 @@ public final class Agent implements AutoCloseable {
      * is set there.
      */
     private void publishNextKey(Netmap.Member self, ActualNetwork actual) {
-        for (Plane plane : Plane.values()) {
+        for (InterfaceSlot plane : InterfaceSlot.values()) {
             PrivateKey next = keys.next(plane);
             boolean rekeys = DesiredNetworks.phase(self) == DesiredNetworks.phaseThatRekeys(plane);
-            boolean ready = plane == Plane.MAIN
+            boolean ready = plane == InterfaceSlot.MAIN
                     || (next != null
                             && Objects.equals(next.publicKey(), actual.spare().publicKey()));
             if (rekeys && next != null && ready) {

@@ -1,9 +1,9 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.EOFException;
@@ -35,7 +35,7 @@ public final class ControlException extends RuntimeException {
 
     private final int status;
     private final String slug;
-    private final transient Edition asOf;
+    private final transient StateVersion asOf;
 
     /** The id of the refused request, as the managers record it; null where it is not known. */
     private final transient @Nullable RequestId request;
@@ -44,7 +44,7 @@ public final class ControlException extends RuntimeException {
         super(message, cause);
         this.status = status;
         this.slug = slug;
-        this.asOf = Edition.NONE;
+        this.asOf = StateVersion.NONE;
         this.request = null;
     }
 
@@ -57,10 +57,10 @@ public final class ControlException extends RuntimeException {
     }
 
     public ControlException(int status, String slug, String message) {
-        this(status, slug, message, Edition.NONE);
+        this(status, slug, message, StateVersion.NONE);
     }
 
-    ControlException(int status, String slug, String message, Edition asOf) {
+    ControlException(int status, String slug, String message, StateVersion asOf) {
         super(message);
         this.status = status;
         this.slug = slug;
@@ -71,14 +71,14 @@ public final class ControlException extends RuntimeException {
     /** Returns the exception for an answer that is no success: a problem document (RFC 9457), or only a status. */
     static ControlException problem(String manager, int status, byte[] body) {
         String slug = "http-" + status;
-        Edition asOf = Edition.NONE;
+        StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " answered with status " + status;
         try {
             Map<String, String> problem = Records.scalars(body);
             String type = problem.getOrDefault("type", "");
             slug = type.isEmpty() ? slug : type.substring(type.lastIndexOf(':') + 1);
             detail = problem.getOrDefault("detail", detail);
-            asOf = new Edition(
+            asOf = new StateVersion(
                     Long.parseLong(problem.getOrDefault("epoch", "0")),
                     new Revision(Long.parseLong(problem.getOrDefault("revision", "0"))));
         } catch (JacksonException | IllegalArgumentException e) {
@@ -146,8 +146,8 @@ public final class ControlException extends RuntimeException {
         return request;
     }
 
-    /** The state that the manager decided from; {@link Edition#NONE} where it does not say. */
-    public Edition asOf() {
+    /** The state that the manager decided from; {@link StateVersion#NONE} where it does not say. */
+    public StateVersion asOf() {
         return asOf;
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.Plan;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Instant;
 import java.util.List;
@@ -16,11 +16,12 @@ import java.util.List;
  *     reported
  * @param looked the time of the vitals
  */
-record Convergence(Edition applied, Edition settled, List<NodeId> awaited, Vitals vitals, Instant looked) {
-    static final Convergence NONE = new Convergence(Edition.NONE, Edition.NONE, List.of(), Vitals.NONE, Instant.EPOCH);
+record Convergence(StateVersion applied, StateVersion settled, List<NodeId> awaited, Vitals vitals, Instant looked) {
+    static final Convergence NONE =
+            new Convergence(StateVersion.NONE, StateVersion.NONE, List.of(), Vitals.NONE, Instant.EPOCH);
 
     /** Returns the progress after a comparison with a configuration, whose plan was applied. */
-    Convergence after(Edition edition, Plan plan, Vitals now, Instant at) {
+    Convergence after(StateVersion edition, Plan plan, Vitals now, Instant at) {
         boolean told = plan.changes().isEmpty() && plan.awaited().size() <= Heartbeat.MAX_AWAITED;
         return new Convergence(
                 edition,

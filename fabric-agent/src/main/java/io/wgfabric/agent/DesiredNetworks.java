@@ -16,12 +16,12 @@ import io.wgfabric.agent.wireguard.PlaneKey;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -113,8 +113,8 @@ final class DesiredNetworks {
                 self.addresses(),
                 routed,
                 around.mtu(),
-                planeKey(self, keys, Plane.MAIN),
-                spare ? planeKey(self, keys, Plane.SPARE) : null,
+                planeKey(self, keys, InterfaceSlot.MAIN),
+                spare ? planeKey(self, keys, InterfaceSlot.SPARE) : null,
                 peers);
     }
 
@@ -203,7 +203,7 @@ final class DesiredNetworks {
                 .forEach(elsewhere::add);
         List<Prefix> behind = new ArrayList<>(routes(self));
         behind.removeIf(network -> network.length() == 0);
-        Gateways shared = self.isGateway() ? netmap.gateways() : null;
+        GatewaySettings shared = self.isGateway() ? netmap.gateways() : null;
         if (shared != null) {
             netmap.devices().forEach(device -> behind.addAll(device.prefixes()));
         }
@@ -244,9 +244,10 @@ final class DesiredNetworks {
      * Returns the key and the port of a plane. The phase in which a plane gets its key begins when all online nodes
      * have left the plane: the rest catch up later.
      */
-    private static PlaneKey planeKey(Member self, WireGuardKeys keys, Plane plane) {
-        Rotation.Phase turns = plane == Plane.MAIN ? Rotation.Phase.MOVE_BACK : Rotation.Phase.REKEY_SPARE;
-        return new PlaneKey(key(self, keys, plane), self.endpoints().portOn(plane), phase(self) == turns);
+    private static PlaneKey planeKey(Member self, WireGuardKeys keys, InterfaceSlot plane) {
+        KeyRotation.Phase turns =
+                plane == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
+        return new PlaneKey(key(self, keys, plane), self.endpoints().port(plane), phase(self) == turns);
     }
 
     /**
@@ -254,21 +255,21 @@ final class DesiredNetworks {
      * there yet. The main plane does not: its sessions would end with its key, and if the rotation were given up then,
      * the others would move back to sessions that look alive to them.
      */
-    private static PrivateKey key(Member self, WireGuardKeys keys, Plane plane) {
+    private static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot plane) {
         PrivateKey next = keys.next(plane);
         if (next == null) {
             return keys.current(plane);
         }
-        boolean published = self.keys().on(plane).equals(next.publicKey());
-        boolean idle = plane == Plane.SPARE && phase(self) == Rotation.Phase.REKEY_SPARE;
+        boolean published = self.keys().key(plane).equals(next.publicKey());
+        boolean idle = plane == InterfaceSlot.SPARE && phase(self) == KeyRotation.Phase.REKEY_SPARE;
         return published || idle ? next : keys.current(plane);
     }
 
-    static Rotation.Phase phaseThatRekeys(Plane plane) {
-        return plane == Plane.MAIN ? Rotation.Phase.REKEY_MAIN : Rotation.Phase.REKEY_SPARE;
+    static KeyRotation.Phase phaseThatRekeys(InterfaceSlot plane) {
+        return plane == InterfaceSlot.MAIN ? KeyRotation.Phase.REKEY_MAIN : KeyRotation.Phase.REKEY_SPARE;
     }
 
-    static Rotation.@Nullable Phase phase(Member self) {
+    static KeyRotation.@Nullable Phase phase(Member self) {
         return self.rotation() == null ? null : self.rotation().phase();
     }
 
@@ -284,8 +285,8 @@ final class DesiredNetworks {
      * the first try succeeds.
      */
     private static boolean preparesSpare(Member self) {
-        Rotation.Phase phase = phase(self);
-        return phase == Rotation.Phase.REKEY_SPARE || phase == Rotation.Phase.READY;
+        KeyRotation.Phase phase = phase(self);
+        return phase == KeyRotation.Phase.REKEY_SPARE || phase == KeyRotation.Phase.READY;
     }
 
     /**
@@ -293,7 +294,11 @@ final class DesiredNetworks {
      * that the others do not know, since it has no generation yet.
      */
     private static @Nullable PresharedKey preshared(
-            Member self, Member other, Plane plane, WireGuardKeys keys, Function<Pair, @Nullable PresharedKey> known) {
+            Member self,
+            Member other,
+            InterfaceSlot plane,
+            WireGuardKeys keys,
+            Function<Pair, @Nullable PresharedKey> known) {
         Pair pair = PairKeys.pair(self, other, plane);
         if (pair.generation() == 0) {
             return PresharedKey.NONE;
@@ -306,7 +311,7 @@ final class DesiredNetworks {
             Member other,
             Path.Direct path,
             Set<Prefix> allowed,
-            Function<Plane, @Nullable PresharedKey> preshared) {
+            Function<InterfaceSlot, @Nullable PresharedKey> preshared) {
         boolean pairUsesSpare = self.usesSpare() || other.usesSpare() || preparesSpare(self);
         Candidate candidate = path.candidate();
         return new DesiredPeer(
@@ -319,7 +324,7 @@ final class DesiredNetworks {
                 candidate == null ? null : candidate.main(),
                 candidate == null ? null : candidate.spare(),
                 path.keepaliveSeconds(),
-                preshared.apply(Plane.MAIN),
-                preshared.apply(Plane.SPARE));
+                preshared.apply(InterfaceSlot.MAIN),
+                preshared.apply(InterfaceSlot.SPARE));
     }
 }

@@ -15,7 +15,7 @@ import io.wgfabric.agent.wireguard.Tunnels;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
@@ -108,7 +108,7 @@ final class Gateway {
      * devices. A device that is to be called loses its entry too, and gets a fresh one.
      */
     void dismiss(Netmap netmap, Member self) {
-        Gateways shared = self.isGateway() ? netmap.gateways() : null;
+        GatewaySettings shared = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys have = keys;
         if (have == null) {
             return;
@@ -142,7 +142,7 @@ final class Gateway {
 
     /** Brings the interface to what the configuration says, as far as the keys for that are here. */
     void keep(Netmap netmap, Member self, int mtu, LocalNetworks networks) {
-        Gateways shared = netmap.gateways();
+        GatewaySettings shared = netmap.gateways();
         if (shared == null || !self.isGateway() || !networks.isHere()) {
             lacksKeys = false;
             return;
@@ -176,7 +176,7 @@ final class Gateway {
     }
 
     /** Returns the desired interface. A device whose pre-shared key is not known yet gets no entry. */
-    private DesiredNetwork desired(Netmap netmap, Member self, Gateways shared, GatewayKeys have, int mtu) {
+    private DesiredNetwork desired(Netmap netmap, Member self, GatewaySettings shared, GatewayKeys have, int mtu) {
         Map<NodeId, PresharedKey> preshared = new HashMap<>();
         for (DeviceKey each : have.devices()) {
             Bytes key = each.presharedKey();
@@ -217,7 +217,7 @@ final class Gateway {
         return PrivateKey.of(keys.privateKey().toArray());
     }
 
-    private static boolean isOf(Gateways shared, GatewayKeys keys) {
+    private static boolean isOf(GatewaySettings shared, GatewayKeys keys) {
         return privateKey(keys).publicKey().equals(shared.key());
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
@@ -206,7 +206,7 @@ final class Hearing implements AutoCloseable {
         }
 
         @Override
-        public boolean gone(String slug, String message, Edition asOf) {
+        public boolean gone(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(guard.seen())) {
                 LOGGER.log(
                         Level.INFO,

@@ -4,9 +4,9 @@ import io.wgfabric.agent.names.NameServer;
 import io.wgfabric.agent.wireguard.HostResolver;
 import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -74,7 +74,7 @@ final class HostNames {
         scope = new NameServer.Scope(netmap, others);
         List<String> domains = Stream.concat(
                         NameServer.ownDomains(netmap).stream(),
-                        netmap.names().upstreams().stream().map(Dns.Upstream::domain))
+                        netmap.names().upstreams().stream().map(DnsSettings.Upstream::domain))
                 .distinct()
                 .toList();
         Told wanted = new Told(resolver, link.getIndex(), named ? domains : List.of());
@@ -97,7 +97,7 @@ final class HostNames {
      * Answers devices while this node is a gateway. They ask for all names here, so the host's servers get the others.
      */
     private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
-        Gateways shared = self.isGateway() ? netmap.gateways() : null;
+        GatewaySettings shared = self.isGateway() ? netmap.gateways() : null;
         Address address = shared == null ? null : shared.addresses().get(0);
         if (!Objects.equals(address, deviceAddress)) {
             endDeviceServer();

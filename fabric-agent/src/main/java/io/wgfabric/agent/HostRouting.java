@@ -4,9 +4,9 @@ import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.Ways;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.netmap.Netmap;
@@ -67,7 +67,7 @@ final class HostRouting {
      */
     Ways ways(Netmap netmap, Member self, DesiredNetwork desired, Set<Prefix> lines, Collection<String> managers) {
         Set<Integer> ports = new TreeSet<>(ports(self));
-        Gateways shared = netmap.gateways();
+        GatewaySettings shared = netmap.gateways();
         if (shared != null && self.isGateway()) {
             ports.add(shared.port());
         }
@@ -93,7 +93,8 @@ final class HostRouting {
 
     /** Returns the UDP ports from which WireGuard sends here. */
     static Set<Integer> ports(Member self) {
-        return Set.of(self.endpoints().portOn(Plane.MAIN), self.endpoints().portOn(Plane.SPARE));
+        return Set.of(
+                self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));
     }
 
     /** Returns the endpoints at which managers answer: the given ones, and those at their other addresses. */

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
@@ -155,7 +155,7 @@ final class HostsFile {
 
     /** @param known the lines of members in this domain; a delta leaves those that it does not name the same objects */
     private static String lines(Netmap netmap, IdentityHashMap<Member, String> known) {
-        Dns dns = netmap.names();
+        DnsSettings dns = netmap.names();
         StringBuilder lines = new StringBuilder(128 * netmap.members().size());
         for (Member member : netmap.members()) {
             lines.append(known.computeIfAbsent(member, each -> {
@@ -178,7 +178,7 @@ final class HostsFile {
         return lines.toString();
     }
 
-    private static void line(StringBuilder lines, Address address, String name, Dns dns) {
+    private static void line(StringBuilder lines, Address address, String name, DnsSettings dns) {
         lines.append(address)
                 .append(' ')
                 .append(name)

@@ -11,9 +11,9 @@ import io.wgfabric.agent.wireguard.Tunnels;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
@@ -90,7 +90,7 @@ public record LocalStatus(
             NodeName name,
             Role role,
             List<Address> addresses,
-            Plane plane,
+            InterfaceSlot plane,
             @Nullable NodeName via,
             @Nullable Endpoint endpoint,
             @Nullable Instant lastHandshake,
@@ -153,7 +153,7 @@ public record LocalStatus(
             return null;
         }
         Member member = netmap.member(node).orElse(null);
-        ActualPeer entry = member == null ? null : find(actual.main(), member, Plane.MAIN);
+        ActualPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
         return new Exit(
                 node,
                 member == null ? null : member.name(),
@@ -277,13 +277,13 @@ public record LocalStatus(
     }
 
     private static Peer peer(Member member, Netmap netmap, ActualNetwork actual) {
-        ActualPeer main = find(actual.main(), member, Plane.MAIN);
-        ActualPeer spare = find(actual.spare(), member, Plane.SPARE);
+        ActualPeer main = find(actual.main(), member, InterfaceSlot.MAIN);
+        ActualPeer spare = find(actual.spare(), member, InterfaceSlot.SPARE);
         boolean onSpare = member.addresses().stream()
                 .anyMatch(address ->
                         actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
         ActualPeer shown = onSpare ? spare : main;
-        Plane plane = onSpare ? Plane.SPARE : Plane.MAIN;
+        InterfaceSlot plane = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
         return new Peer(
                 member.id(),
                 member.name(),
@@ -302,7 +302,7 @@ public record LocalStatus(
      * Returns the node through which another one is reached; null if it is reached directly. Its entry has the longest
      * prefix with the address, as WireGuard itself chooses.
      */
-    private static @Nullable NodeName via(Member member, Netmap netmap, ActualPlane plane, Plane which) {
+    private static @Nullable NodeName via(Member member, Netmap netmap, ActualPlane plane, InterfaceSlot which) {
         if (member.addresses().isEmpty()) {
             return null;
         }
@@ -323,8 +323,8 @@ public record LocalStatus(
         return carrier.id().equals(member.id()) ? null : carrier.name();
     }
 
-    private static @Nullable ActualPeer find(ActualPlane plane, Member member, Plane which) {
-        return plane.peers().get(member.keys().on(which));
+    private static @Nullable ActualPeer find(ActualPlane plane, Member member, InterfaceSlot which) {
+        return plane.peers().get(member.keys().key(which));
     }
 
     private static long bytes(@Nullable ActualPeer main, @Nullable ActualPeer spare, boolean received) {

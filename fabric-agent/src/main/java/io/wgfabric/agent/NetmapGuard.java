@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.GapException;
@@ -34,7 +34,7 @@ public final class NetmapGuard {
     /** Nodes that began together do not all ask for a full configuration in the same moment. */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
-    private volatile Edition seen;
+    private volatile StateVersion seen;
     private volatile @Nullable VerifiedNetmap have;
     private volatile boolean needsFull;
     private final AtomicLong refused = new AtomicLong();
@@ -53,8 +53,8 @@ public final class NetmapGuard {
         seen = store.seen();
     }
 
-    /** Returns the newest edition that was admitted; {@link Edition#NONE} before the first. */
-    public Edition seen() {
+    /** Returns the newest edition that was admitted; {@link StateVersion#NONE} before the first. */
+    public StateVersion seen() {
         return seen;
     }
 
@@ -79,8 +79,8 @@ public final class NetmapGuard {
     /** Returns the query with which the node opens a stream, so that it is told no more than it lacks. */
     String query(boolean full) {
         VerifiedNetmap current = have;
-        Edition newest = seen;
-        if (newest.equals(Edition.NONE)) {
+        StateVersion newest = seen;
+        if (newest.equals(StateVersion.NONE)) {
             return "";
         }
         String query = "?epoch=" + newest.epoch() + "&revision=" + newest.revision();
@@ -163,7 +163,7 @@ public final class NetmapGuard {
         }
     }
 
-    private void requireNotOlder(Edition offered) {
+    private void requireNotOlder(StateVersion offered) {
         if (offered.epoch() < seen.epoch()) {
             throw new CryptoException(offered + " is of an epoch that is over: the cluster was recovered as epoch "
                     + seen.epoch() + "; stop the managers that were left behind");

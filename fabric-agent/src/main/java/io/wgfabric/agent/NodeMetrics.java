@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Edition;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Instant;
 import java.util.Objects;
@@ -25,7 +25,7 @@ record NodeMetrics(
         boolean quarantined,
         Vitals vitals,
         ByteCounts.Sum carried,
-        Edition applied,
+        StateVersion applied,
         @Nullable Instant configured,
         @Nullable Instant heard,
         Instant certificateExpires,

@@ -4,12 +4,12 @@ import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.AuthorityCertificate;
@@ -403,7 +403,7 @@ public final class NodeStore {
      * Stores a configuration, and its edition in a second file too: that one still counts if the first cannot be
      * verified, as with a wrong clock.
      */
-    synchronized void saveNetmap(SignedNetmap netmap, Edition edition) throws IOException {
+    synchronized void saveNetmap(SignedNetmap netmap, StateVersion edition) throws IOException {
         writeNetmap(netmap);
         write(SEEN, edition);
     }
@@ -464,9 +464,9 @@ public final class NodeStore {
     }
 
     /** Returns the newest edition that was ever admitted here. */
-    Edition seen() throws IOException {
-        Edition saved = Files.exists(folder.resolve(SEEN)) ? read(SEEN, Edition.class) : Edition.NONE;
-        Edition claimed = netmap().map(SignedNetmap::claimed).orElse(Edition.NONE);
+    StateVersion seen() throws IOException {
+        StateVersion saved = Files.exists(folder.resolve(SEEN)) ? read(SEEN, StateVersion.class) : StateVersion.NONE;
+        StateVersion claimed = netmap().map(SignedNetmap::claimed).orElse(StateVersion.NONE);
         return saved.isBefore(claimed) ? claimed : saved;
     }
 

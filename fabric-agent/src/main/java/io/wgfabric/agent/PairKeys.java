@@ -1,11 +1,11 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.PresharedKey;
-import io.wgfabric.api.Edition;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.Rotation;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.presence.Presence;
@@ -45,7 +45,7 @@ final class PairKeys {
 
     private volatile Map<Pair, PresharedKey> known;
     private volatile Set<Pair> needed = Set.of();
-    private Edition followed = Edition.NONE;
+    private StateVersion followed = StateVersion.NONE;
     /** This field and the next one are used by the talking thread alone. */
     private Duration pause = Watch.MIN_PAUSE;
 
@@ -71,12 +71,12 @@ final class PairKeys {
     }
 
     /** Returns a pair on a plane, under the keys that everybody knows; of generation 0 if it has no pre-shared key. */
-    static Pair pair(Member self, Member other, Plane plane) {
+    static Pair pair(Member self, Member other, InterfaceSlot plane) {
         return new Pair(
                 Math.min(self.keys().generation(plane), other.keys().generation(plane)),
-                self.keys().on(plane),
+                self.keys().key(plane),
                 other.id(),
-                other.keys().on(plane));
+                other.keys().key(plane));
     }
 
     /** Returns the pre-shared key of a pair; null if it is not known yet. */
@@ -112,7 +112,9 @@ final class PairKeys {
             if (other.id().equals(self.id()) || spokes) {
                 continue;
             }
-            for (Plane plane : knowsSpare(self) || knowsSpare(other) ? Plane.values() : new Plane[] {Plane.MAIN}) {
+            for (InterfaceSlot plane : knowsSpare(self) || knowsSpare(other)
+                    ? InterfaceSlot.values()
+                    : new InterfaceSlot[] {InterfaceSlot.MAIN}) {
                 Pair pair = pair(self, other, plane);
                 if (pair.generation() != 0) {
                     pairs.add(pair);
@@ -124,7 +126,7 @@ final class PairKeys {
 
     /** Whether a node's new spare key is published. The time until it is used serves to get the pre-shared keys. */
     private static boolean knowsSpare(Member member) {
-        return member.usesSpare() || DesiredNetworks.phase(member) == Rotation.Phase.READY;
+        return member.usesSpare() || DesiredNetworks.phase(member) == KeyRotation.Phase.READY;
     }
 
     private List<Pair> missing() {
@@ -135,8 +137,8 @@ final class PairKeys {
     private void ask() {
         try {
             List<Pair> missing = missing();
-            for (int from = 0; from < missing.size(); from += Limits.PRESHARED_KEYS) {
-                ask(missing.subList(from, Math.min(missing.size(), from + Limits.PRESHARED_KEYS)));
+            for (int from = 0; from < missing.size(); from += Limits.MAX_PSKS_PER_REQUEST) {
+                ask(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
             }
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "pre-shared keys are not known yet: {0}", e.getMessage());

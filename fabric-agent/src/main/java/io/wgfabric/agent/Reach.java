@@ -33,7 +33,7 @@ public final class Reach {
             for (InetAddress address : InetAddress.getAllByName(hostOf(advertise))) {
                 found.add(Address.of(address));
             }
-            return found.stream().limit(Limits.ENDPOINTS).toList();
+            return found.stream().limit(Limits.MAX_ENDPOINTS).toList();
         }
         for (String manager : managers) {
             Address source = sourceTo(manager);
@@ -42,7 +42,7 @@ public final class Reach {
             }
         }
         found.addAll(own());
-        return found.stream().limit(Limits.ENDPOINTS).toList();
+        return found.stream().limit(Limits.MAX_ENDPOINTS).toList();
     }
 
     /** The source address of packets to a manager, as the routing table has it; no packet is sent. */

@@ -4,14 +4,14 @@ import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.wireguard.SiteLines;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.manager.Failover;
 import io.wgfabric.core.netmap.Netmap;
@@ -195,7 +195,7 @@ final class Reporting {
      */
     void report(Convergence now, boolean rotating) {
         boolean news = rotating && progress.settled().isBefore(now.settled());
-        Edition before = progress.applied();
+        StateVersion before = progress.applied();
         progress = now;
         if (news || (gateway.lacksKeys() && !before.equals(now.applied()))) {
             talking.execute(this::heartbeat);
@@ -224,13 +224,13 @@ final class Reporting {
      * Sends the new key of a plane to the managers, unless one is being sent. The caller repeats this while the others
      * do not know the key yet.
      */
-    void publish(Plane plane, PublicKey key) {
+    void publish(InterfaceSlot plane, PublicKey key) {
         if (publishing.compareAndSet(false, true)) {
             talking.execute(() -> tellKey(plane, key));
         }
     }
 
-    private void tellKey(Plane plane, PublicKey key) {
+    private void tellKey(InterfaceSlot plane, PublicKey key) {
         try {
             client.call(
                     "POST",

@@ -4,8 +4,8 @@ import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.core.netmap.Netmap;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,7 +42,7 @@ record Sight(Netmap netmap, ActualNetwork actual, Instant at) {
         for (Netmap.Member member : netmap.members()) {
             ActualPeer peer = member.api() == null
                     ? null
-                    : actual.main().peers().get(member.keys().on(Plane.MAIN));
+                    : actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN));
             if (peer != null && peer.endpoint() != null) {
                 seen.put(member.id(), peer.endpoint().address());
             }
@@ -54,8 +54,8 @@ record Sight(Netmap netmap, ActualNetwork actual, Instant at) {
     List<Address> talking() {
         return netmap.members().stream()
                 .filter(member -> Stream.of(
-                                actual.main().peers().get(member.keys().on(Plane.MAIN)),
-                                actual.spare().peers().get(member.keys().on(Plane.SPARE)))
+                                actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN)),
+                                actual.spare().peers().get(member.keys().key(InterfaceSlot.SPARE)))
                         .anyMatch(peer -> peer != null && peer.isLive(at)))
                 .flatMap(member -> member.addresses().stream().limit(1))
                 .toList();

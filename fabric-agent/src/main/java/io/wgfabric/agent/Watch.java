@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.netmap.SignedDelta;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -69,7 +69,7 @@ final class Watch implements AutoCloseable {
          * @param asOf the state that it decides from
          * @return whether the other managers would say the same until somebody lets the node in
          */
-        boolean gone(String slug, String message, Edition asOf);
+        boolean gone(String slug, String message, StateVersion asOf);
     }
 
     /** One line of the stream that is no delta. */
@@ -81,10 +81,12 @@ final class Watch implements AutoCloseable {
             @Nullable String gone,
             @Nullable Long epoch,
             @Nullable Long revision) {
-        Edition asOf() {
+        StateVersion asOf() {
             Long ofEpoch = epoch;
             Long number = revision;
-            return ofEpoch == null || number == null ? Edition.NONE : new Edition(ofEpoch, new Revision(number));
+            return ofEpoch == null || number == null
+                    ? StateVersion.NONE
+                    : new StateVersion(ofEpoch, new Revision(number));
         }
     }
 

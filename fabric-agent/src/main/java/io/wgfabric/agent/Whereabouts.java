@@ -68,7 +68,7 @@ final class Whereabouts {
      * @return empty if there is nothing new, or it was found only once yet: what changes all the time is not told
      */
     Optional<NodeEndpoints> news(List<Address> own, boolean translated, NodeEndpoints known) {
-        NodeEndpoints.Reflexive reflexive = translated ? reflexive(own, known.reflexive()) : null;
+        NodeEndpoints.ReflexiveCandidate reflexive = translated ? reflexive(own, known.reflexive()) : null;
         NodeEndpoints now = new NodeEndpoints(own, known.mainPort(), known.sparePort(), reflexive);
         boolean confirmed = now.equals(candidate);
         candidate = now;
@@ -80,7 +80,8 @@ final class Whereabouts {
         return candidate != null && !candidate.equals(known);
     }
 
-    private NodeEndpoints.@Nullable Reflexive reflexive(List<Address> own, NodeEndpoints.@Nullable Reflexive known) {
+    private NodeEndpoints.@Nullable ReflexiveCandidate reflexive(
+            List<Address> own, NodeEndpoints.@Nullable ReflexiveCandidate known) {
         if (views.isEmpty()) {
             return known;
         }
@@ -91,6 +92,6 @@ final class Whereabouts {
             return null;
         }
         boolean independent = outside.stream().distinct().count() == 1;
-        return new NodeEndpoints.Reflexive(outside.get(0), independent);
+        return new NodeEndpoints.ReflexiveCandidate(outside.get(0), independent);
     }
 }

@@ -2,8 +2,8 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
 import java.security.SecureRandom;
@@ -47,27 +47,27 @@ record WireGuardKeys(
         return all;
     }
 
-    PrivateKey current(Plane plane) {
-        return plane == Plane.MAIN ? main : spare;
+    PrivateKey current(InterfaceSlot plane) {
+        return plane == InterfaceSlot.MAIN ? main : spare;
     }
 
-    @Nullable PrivateKey next(Plane plane) {
-        return plane == Plane.MAIN ? nextMain : nextSpare;
+    @Nullable PrivateKey next(InterfaceSlot plane) {
+        return plane == InterfaceSlot.MAIN ? nextMain : nextSpare;
     }
 
-    WireGuardKeys withNext(Plane plane, @Nullable PrivateKey key) {
-        return plane == Plane.MAIN
+    WireGuardKeys withNext(InterfaceSlot plane, @Nullable PrivateKey key) {
+        return plane == InterfaceSlot.MAIN
                 ? new WireGuardKeys(main, spare, key, nextSpare)
                 : new WireGuardKeys(main, spare, nextMain, key);
     }
 
     /** Returns the keys after the next key of the plane has become the current one. */
-    WireGuardKeys promoted(Plane plane) {
+    WireGuardKeys promoted(InterfaceSlot plane) {
         PrivateKey key = next(plane);
         if (key == null) {
             return this;
         }
-        return plane == Plane.MAIN
+        return plane == InterfaceSlot.MAIN
                 ? new WireGuardKeys(key, spare, null, nextSpare)
                 : new WireGuardKeys(main, key, nextMain, null);
     }
@@ -81,12 +81,12 @@ record WireGuardKeys(
      */
     WireGuardKeys turned(Netmap.Member self, ActualNetwork actual, Supplier<PrivateKey> fresh) {
         WireGuardKeys turned = this;
-        for (Plane plane : Plane.values()) {
+        for (InterfaceSlot plane : InterfaceSlot.values()) {
             PrivateKey key = next(plane);
             boolean rekeys = DesiredNetworks.phase(self) == DesiredNetworks.phaseThatRekeys(plane);
             if (key == null) {
                 turned = rekeys ? turned.withNext(plane, fresh.get()) : turned;
-            } else if (self.keys().on(plane).equals(key.publicKey())) {
+            } else if (self.keys().key(plane).equals(key.publicKey())) {
                 turned = has(actual, plane, current(plane)) ? turned : turned.promoted(plane);
             } else if (!rekeys && !has(actual, plane, key)) {
                 turned = turned.withNext(plane, null);
@@ -95,8 +95,8 @@ record WireGuardKeys(
         return turned;
     }
 
-    private static boolean has(ActualNetwork actual, Plane plane, PrivateKey key) {
-        int number = plane == Plane.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
+    private static boolean has(ActualNetwork actual, InterfaceSlot plane, PrivateKey key) {
+        int number = plane == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
         return Objects.equals(actual.plane(number).publicKey(), key.publicKey());
     }
 

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
@@ -82,8 +82,8 @@ class DeltaStoreTest {
         return guard;
     }
 
-    private static Edition edition(long revision) {
-        return new Edition(1, new Revision(revision));
+    private static StateVersion edition(long revision) {
+        return new StateVersion(1, new Revision(revision));
     }
 
     private Path file() {

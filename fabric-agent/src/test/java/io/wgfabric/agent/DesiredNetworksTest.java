@@ -16,16 +16,16 @@ import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -54,7 +54,7 @@ class DesiredNetworksTest {
                 new NodeEndpoints(reach, 51820, 51821),
                 Instant.EPOCH.plusSeconds(10 - id),
                 null,
-                phase == null ? null : new Rotation(phase, Instant.EPOCH, new Revision(1)));
+                phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
     }
 
     private static List<Address> reach(long id) {
@@ -162,13 +162,13 @@ class DesiredNetworksTest {
 
     @Test
     void theRotatingNodeHasItsSparePlaneReadyBeforeItPublishesTheKey() {
-        WireGuardKeys keys = ownKeys.withNext(Plane.SPARE, PrivateKey.generate(new SecureRandom()));
+        WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
         DesiredNetwork network = desired(
                 keys,
                 member(1, ownKeys.publicKeys(), reach(1), Phase.REKEY_SPARE),
                 member(2, otherKeys, reach(2), null));
         assertNotNull(network.spare());
-        assertEquals(keys.next(Plane.SPARE), network.spare().privateKey());
+        assertEquals(keys.next(InterfaceSlot.SPARE), network.spare().privateKey());
         assertEquals(otherKeys.spare(), network.peers().get(0).spareKey());
         assertEquals(0, network.peers().get(0).plane());
     }
@@ -187,14 +187,15 @@ class DesiredNetworksTest {
 
     @Test
     void theMainPlaneGetsItsNextKeyOnlyWhenTheOthersKnowIt() {
-        WireGuardKeys keys = ownKeys.withNext(Plane.MAIN, PrivateKey.generate(new SecureRandom()));
-        PrivateKey next = Objects.requireNonNull(keys.next(Plane.MAIN));
+        WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.MAIN, PrivateKey.generate(new SecureRandom()));
+        PrivateKey next = Objects.requireNonNull(keys.next(InterfaceSlot.MAIN));
         NodeKeys published = new NodeKeys(next.publicKey(), ownKeys.publicKeys().spare());
         Member other = member(2, otherKeys, reach(2), null);
         for (Phase phase : List.of(Phase.MOVE_OUT, Phase.REKEY_MAIN)) {
             Member self = member(1, ownKeys.publicKeys(), reach(1), phase);
             assertEquals(
-                    keys.current(Plane.MAIN), desired(keys, self, other).main().privateKey());
+                    keys.current(InterfaceSlot.MAIN),
+                    desired(keys, self, other).main().privateKey());
         }
         Member self = member(1, published, reach(1), Phase.MOVE_BACK);
         assertEquals(next, desired(keys, self, other).main().privateKey());
@@ -250,8 +251,8 @@ class DesiredNetworksTest {
     }
 
     private @Nullable PresharedKey preshared(int own, int others, boolean known) {
-        Member self = member(1, ownKeys.publicKeys().of(own), reach(1), null);
-        Member other = member(2, otherKeys.of(others), reach(2), null);
+        Member self = member(1, ownKeys.publicKeys().withGeneration(own), reach(1), null);
+        Member other = member(2, otherKeys.withGeneration(others), reach(2), null);
         DesiredNetwork network = DesiredNetworks.of(
                 netmap(self, other),
                 self,
@@ -269,9 +270,9 @@ class DesiredNetworksTest {
     /** The generation of a key is decided when the key is published; until then nobody shakes hands there. */
     @Test
     void aKeyThatIsNotPublishedYetHasNoPresharedKeys() {
-        WireGuardKeys keys = ownKeys.withNext(Plane.SPARE, PrivateKey.generate(new SecureRandom()));
-        Member self = member(1, ownKeys.publicKeys().of(1), reach(1), Phase.REKEY_SPARE);
-        Member other = member(2, otherKeys.of(1), reach(2), null);
+        WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
+        Member self = member(1, ownKeys.publicKeys().withGeneration(1), reach(1), Phase.REKEY_SPARE);
+        Member other = member(2, otherKeys.withGeneration(1), reach(2), null);
         DesiredPeer peer = DesiredNetworks.of(
                         netmap(self, other),
                         self,

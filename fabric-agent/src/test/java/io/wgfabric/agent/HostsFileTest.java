@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
@@ -44,7 +44,7 @@ class HostsFileTest {
         hosts = new HostsFile(file, "wgf0", false);
     }
 
-    private static Netmap netmap(@Nullable Dns dns, long... nodes) {
+    private static Netmap netmap(@Nullable DnsSettings dns, long... nodes) {
         return new Netmap(
                 ClusterId.of(1),
                 1,
@@ -110,7 +110,7 @@ class HostsFileTest {
 
     @Test
     void recordsAndTheDomainAreTheClusters() {
-        Dns dns = new Dns(
+        DnsSettings dns = new DnsSettings(
                 "corp.example",
                 List.of(new DnsRecord(new NodeName("db"), "10.9.0.77"), new DnsRecord(new NodeName("www"), "web-1")));
         assertEquals("""

@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Instant;
@@ -47,10 +47,10 @@ class InitiatorPropertyTest {
         if (random.nextInt(3) == 0) {
             reach.add(Address.parse("2001:db8::" + number));
         }
-        Rotation rotation = null;
+        KeyRotation rotation = null;
         if (random.nextBoolean()) {
             Phase phase = PHASES.get(random.nextInt(PHASES.size()));
-            rotation = new Rotation(phase, Instant.EPOCH, new Revision(1));
+            rotation = new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         }
         return new Member(
                 NodeId.of(number),

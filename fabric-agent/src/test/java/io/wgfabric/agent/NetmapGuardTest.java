@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -64,8 +64,8 @@ class NetmapGuardTest {
         return signer.sign(new Netmap(CLUSTER, epoch, new Revision(revision), 1420, List.of(), List.of()));
     }
 
-    private static Edition edition(long epoch, long revision) {
-        return new Edition(epoch, new Revision(revision));
+    private static StateVersion edition(long epoch, long revision) {
+        return new StateVersion(epoch, new Revision(revision));
     }
 
     @Test
@@ -147,7 +147,7 @@ class NetmapGuardTest {
 
         assertThrows(IOException.class, () -> guard.admit(netmap(2, 40)));
 
-        assertEquals(Edition.NONE, guard.seen());
+        assertEquals(StateVersion.NONE, guard.seen());
     }
 
     @Test
@@ -188,6 +188,6 @@ class NetmapGuardTest {
         assertThrows(CryptoException.class, () -> guard.admit(signer.sign(signersFrom(2, 1))));
         CertificateAuthority foreign = CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
         assertThrows(CryptoException.class, () -> guard.admit(signer(9, foreign).sign(signersFrom(9, 1))));
-        assertEquals(Edition.NONE, guard.seen());
+        assertEquals(StateVersion.NONE, guard.seen());
     }
 }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Instant;
 import java.util.List;
@@ -28,7 +28,7 @@ class NodeMetricsTest {
                 false,
                 vitals,
                 new ByteCounts.Sum(4_000_000_000L, 7),
-                new Edition(2, new Revision(9)),
+                new StateVersion(2, new Revision(9)),
                 known ? NOW.minusSeconds(3600) : null,
                 known ? NOW.minusSeconds(2) : null,
                 NOW.plusSeconds(86_400),

@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
@@ -160,10 +160,10 @@ class NodeStoreTest {
     void theNextKeySurvivesARestartAndIsPromoted() throws IOException {
         NodeStore store = joined();
         PrivateKey next = PrivateKey.generate(new SecureRandom());
-        store.saveKeys(store.keys().withNext(Plane.MAIN, next));
+        store.saveKeys(store.keys().withNext(InterfaceSlot.MAIN, next));
         WireGuardKeys restarted = store().keys();
-        assertEquals(next, restarted.next(Plane.MAIN));
-        assertEquals(next, restarted.promoted(Plane.MAIN).current(Plane.MAIN));
+        assertEquals(next, restarted.next(InterfaceSlot.MAIN));
+        assertEquals(next, restarted.promoted(InterfaceSlot.MAIN).current(InterfaceSlot.MAIN));
         assertFalse(restarted.toString().contains("PrivateKey("), "no key in any text");
     }
 
@@ -232,11 +232,11 @@ class NodeStoreTest {
         WireGuardKeys before = store.keys();
         Path block = block("wireguard.json");
         PrivateKey next = PrivateKey.generate(new SecureRandom());
-        assertThrows(IOException.class, () -> store.saveKeys(before.withNext(Plane.MAIN, next)));
+        assertThrows(IOException.class, () -> store.saveKeys(before.withNext(InterfaceSlot.MAIN, next)));
         unblock(block);
         assertEquals(before, store().keys());
-        store().saveKeys(before.withNext(Plane.MAIN, next));
-        assertEquals(next, store().keys().next(Plane.MAIN));
+        store().saveKeys(before.withNext(InterfaceSlot.MAIN, next));
+        assertEquals(next, store().keys().next(InterfaceSlot.MAIN));
     }
 
     @ParameterizedTest

@@ -18,17 +18,17 @@ import io.wgfabric.agent.wireguard.SimulatedTunnel;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
@@ -140,7 +140,7 @@ class RotationCrashTest {
             return new Netmap(ClusterId.of(1), 1, new Revision(revision), 1420, List.of(POOL), members);
         }
 
-        private static Member member(int number, NodeKeys keys, @Nullable Rotation rotation) {
+        private static Member member(int number, NodeKeys keys, @Nullable KeyRotation rotation) {
             return new Member(
                     NodeId.of(number),
                     new NodeName("n" + number),
@@ -187,7 +187,7 @@ class RotationCrashTest {
             for (Node node : nodes) {
                 ActualNetwork actual = node.tunnel.read();
                 assertEquals(Set.of(), actual.spare().routes().keySet(), where);
-                assertEquals(node.self().keys().of(0), node.stored.publicKeys(), where);
+                assertEquals(node.self().keys().withGeneration(0), node.stored.publicKeys(), where);
                 assertEquals(node.self().keys().main(), actual.main().publicKey(), where);
             }
         }
@@ -315,7 +315,7 @@ class RotationCrashTest {
             return nodes.stream().allMatch(node -> node.settled != null && node.settled.compareTo(since) >= 0);
         }
 
-        /** Decides what the managers would decide, see {@link Rotation}. */
+        /** Decides what the managers would decide, see {@link KeyRotation}. */
         private void decide() {
             if (!isRotating()) {
                 rotations++;
@@ -336,7 +336,7 @@ class RotationCrashTest {
         }
 
         private void advance(Member member) {
-            Rotation rotation = member.rotation();
+            KeyRotation rotation = member.rotation();
             if (rotation != null && allSettled(rotation.since())) {
                 if (rotation.phase() == Phase.MOVE_OUT) {
                     put(member, Phase.REKEY_MAIN, null);
@@ -361,11 +361,11 @@ class RotationCrashTest {
             if (phase == null || phase != DesiredNetworks.phase(node.self())) {
                 return;
             }
-            for (Plane plane : Plane.values()) {
+            for (InterfaceSlot plane : InterfaceSlot.values()) {
                 PrivateKey next = node.stored.next(plane);
                 if (next != null && phase == DesiredNetworks.phaseThatRekeys(plane)) {
-                    NodeKeys keys = member.keys().with(plane, next.publicKey(), generation);
-                    put(member, plane == Plane.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
+                    NodeKeys keys = member.keys().withKey(plane, next.publicKey(), generation);
+                    put(member, plane == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
                     goOn();
                 }
             }
@@ -381,7 +381,7 @@ class RotationCrashTest {
 
         private void put(Member member, @Nullable Phase phase, @Nullable NodeKeys keys) {
             long revision = netmap.revision().number() + 1;
-            Rotation rotation = phase == null ? null : new Rotation(phase, NOW, new Revision(revision));
+            KeyRotation rotation = phase == null ? null : new KeyRotation(phase, NOW, new Revision(revision));
             int number = nodes.stream().map(node -> node.id).toList().indexOf(member.id()) + 1;
             List<Member> members = new ArrayList<>(netmap.members());
             members.set(number - 1, member(number, keys == null ? member.keys() : keys, rotation));

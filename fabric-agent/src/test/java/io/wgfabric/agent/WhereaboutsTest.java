@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeEndpoints.Reflexive;
+import io.wgfabric.api.NodeEndpoints.ReflexiveCandidate;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ class WhereaboutsTest {
         where.seen("m1:7443", endpoint("192.0.2.9:4000"));
         assertEquals(Optional.of("m2:7443"), where.another(MANAGERS, OWN));
         NodeEndpoints told = confirmed(KNOWN).orElseThrow();
-        assertEquals(new Reflexive(endpoint("192.0.2.9:4000"), true), told.reflexive());
+        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:4000"), true), told.reflexive());
         assertFalse(where.isUnsettled(told));
     }
 
@@ -49,8 +49,8 @@ class WhereaboutsTest {
     void anotherPortForAnotherManagerIsAMappingThatDependsOnWhoIsAsked() {
         where.seen("m1:7443", endpoint("192.0.2.9:4000"));
         where.seen("m2:7443", endpoint("192.0.2.9:4001"));
-        Reflexive told = confirmed(KNOWN).orElseThrow().reflexive();
-        assertEquals(new Reflexive(endpoint("192.0.2.9:4000"), false), told);
+        ReflexiveCandidate told = confirmed(KNOWN).orElseThrow().reflexive();
+        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:4000"), false), told);
         assertTrue(where.another(MANAGERS, OWN).isEmpty());
     }
 
@@ -61,12 +61,13 @@ class WhereaboutsTest {
         NodeEndpoints before = confirmed(KNOWN).orElseThrow();
         where.seen("m1:7443", endpoint("192.0.2.9:5000"));
         NodeEndpoints after = confirmed(before).orElseThrow();
-        assertEquals(new Reflexive(endpoint("192.0.2.9:5000"), true), after.reflexive());
+        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:5000"), true), after.reflexive());
     }
 
     @Test
     void withoutAnyViewWhatWasToldStays() {
-        NodeEndpoints before = new NodeEndpoints(OWN, 51820, 51821, new Reflexive(endpoint("192.0.2.9:1"), true));
+        NodeEndpoints before =
+                new NodeEndpoints(OWN, 51820, 51821, new ReflexiveCandidate(endpoint("192.0.2.9:1"), true));
         assertTrue(confirmed(before).isEmpty());
         where.seen("m1:7443", null);
         assertFalse(where.isSeen());
@@ -74,7 +75,8 @@ class WhereaboutsTest {
 
     @Test
     void whoHasLeftItsNatSaysSo() {
-        NodeEndpoints before = new NodeEndpoints(OWN, 51820, 51821, new Reflexive(endpoint("192.0.2.9:1"), true));
+        NodeEndpoints before =
+                new NodeEndpoints(OWN, 51820, 51821, new ReflexiveCandidate(endpoint("192.0.2.9:1"), true));
         where.seen("m1:7443", endpoint("10.0.0.2:51820"));
         assertEquals(KNOWN, confirmed(before).orElseThrow());
     }

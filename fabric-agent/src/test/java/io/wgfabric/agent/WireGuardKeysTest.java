@@ -7,15 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -39,7 +39,7 @@ class WireGuardKeysTest {
                 new NodeEndpoints(List.of(), 51820, 51821),
                 Instant.EPOCH,
                 null,
-                phase == null ? null : new Rotation(phase, Instant.EPOCH, new Revision(1)));
+                phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
     }
 
     private static ActualPlane plane(@Nullable PrivateKey key) {
@@ -49,7 +49,7 @@ class WireGuardKeysTest {
     }
 
     private ActualNetwork actual(@Nullable PrivateKey spare) {
-        return new ActualNetwork(plane(keys.current(Plane.MAIN)), plane(spare));
+        return new ActualNetwork(plane(keys.current(InterfaceSlot.MAIN)), plane(spare));
     }
 
     private WireGuardKeys turned(WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ActualNetwork actual) {
@@ -59,28 +59,28 @@ class WireGuardKeysTest {
     @Test
     void theNextKeyIsMadeOnceWhenItsPhaseHasCome() {
         WireGuardKeys made = turned(keys, keys.publicKeys(), Phase.REKEY_SPARE, actual(null));
-        assertEquals(next, made.next(Plane.SPARE));
-        assertNull(made.next(Plane.MAIN));
+        assertEquals(next, made.next(InterfaceSlot.SPARE));
+        assertNull(made.next(InterfaceSlot.MAIN));
         assertSame(made, turned(made, keys.publicKeys(), Phase.REKEY_SPARE, actual(null)));
         assertSame(keys, turned(keys, keys.publicKeys(), null, actual(null)));
     }
 
     @Test
     void aKeyThatTheOthersKnowBecomesTheCurrentOne() {
-        WireGuardKeys made = keys.withNext(Plane.SPARE, next);
+        WireGuardKeys made = keys.withNext(InterfaceSlot.SPARE, next);
         NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
         WireGuardKeys promoted = turned(made, published, Phase.READY, actual(next));
-        assertEquals(next, promoted.current(Plane.SPARE));
-        assertNull(promoted.next(Plane.SPARE));
+        assertEquals(next, promoted.current(InterfaceSlot.SPARE));
+        assertNull(promoted.next(InterfaceSlot.SPARE));
     }
 
     /** An agent that is killed before it gives the interface another key must know the old one when it starts again. */
     @Test
     void aKeyThatAnInterfaceHasIsNotForgotten() {
-        WireGuardKeys made = keys.withNext(Plane.SPARE, next);
+        WireGuardKeys made = keys.withNext(InterfaceSlot.SPARE, next);
         assertSame(made, turned(made, keys.publicKeys(), null, actual(next)), "the rotation was given up");
-        assertNull(turned(made, keys.publicKeys(), null, actual(null)).next(Plane.SPARE));
+        assertNull(turned(made, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
         NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
-        assertSame(made, turned(made, published, Phase.READY, actual(keys.current(Plane.SPARE))));
+        assertSame(made, turned(made, published, Phase.READY, actual(keys.current(InterfaceSlot.SPARE))));
     }
 }

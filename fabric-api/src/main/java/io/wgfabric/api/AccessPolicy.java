@@ -10,12 +10,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An access policy says who may reach what. Without a policy every node reaches every other; with one, what no rule
- * opens is closed. The fabric's own traffic is always open. Immutable.
+ * The access control list (ACL) that decides which nodes may connect to which. Without a policy all traffic between
+ * nodes is allowed; with one, traffic that no rule allows is denied. The fabric's own control traffic is always
+ * allowed.
  *
- * @param groups names for several selectors; null if there are none
- * @param rules their order means nothing
- * @param tests conditions that the policy must meet, or it is refused; null if there are none
+ * <p>Immutable. The constructor does not validate the policy; see {@link #validationError}.
+ *
+ * @param groups named lists of selectors, which cannot be nested; null if there are none
+ * @param rules at most {@link Limits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
+ * @param tests at most {@link Limits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted; may be
+ *     null, in which case {@link #tests()} is empty
  */
 public record AccessPolicy(
         @Nullable SortedMap<String, List<Selector>> groups,
@@ -23,18 +27,18 @@ public record AccessPolicy(
         @Nullable List<AccessTest> tests) {
 
     /**
-     * A test of a policy: the ports that must be open, and those that must not.
+     * An assertion that a policy allows or denies certain ports between sources and destinations.
      *
-     * @param from the sources; the test is about each of them
-     * @param to the targets; the test is about each of them
-     * @param allow all of these ports are open; null for none
-     * @param deny none of these ports is open; null for none
+     * @param from the sources; the assertion must hold for each of them
+     * @param to the destinations; the assertion must hold for each of them
+     * @param allow ports that must all be allowed; null for none
+     * @param deny ports that must all be denied; null for none
      */
     public record AccessTest(
             Selector from,
             Selector to,
-            @Nullable List<Ports> allow,
-            @Nullable List<Ports> deny) {
+            @Nullable List<PortRange> allow,
+            @Nullable List<PortRange> deny) {
         public AccessTest {
             allow = allow == null || allow.isEmpty() ? null : List.copyOf(allow);
             deny = deny == null || deny.isEmpty() ? null : List.copyOf(deny);
@@ -53,29 +57,36 @@ public record AccessPolicy(
         return copy;
     }
 
-    /** Returns one line that says what is wrong with the policy by itself and what to do; nothing if it can be used. */
-    public Optional<String> problem() {
-        if (rules.size() > Limits.POLICY_RULES || tests().size() > Limits.POLICY_TESTS) {
-            return Optional.of("a policy has at most " + Limits.POLICY_RULES + " rules and " + Limits.POLICY_TESTS
-                    + " tests; say more with each, by groups and tags");
+    /**
+     * Checks the policy's limits, groups and rules, and returns the first error as one line, or empty if the policy is
+     * valid. Does not run the policy's tests.
+     *
+     * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
+     * level.
+     */
+    public Optional<String> validationError() {
+        if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
+            return Optional.of("a policy has at most " + Limits.MAX_POLICY_RULES + " rules and "
+                    + Limits.MAX_POLICY_TESTS + " tests; say more with each, by groups and tags");
         }
-        SortedMap<String, List<Selector>> known = groups == null ? Collections.emptySortedMap() : groups;
-        for (String name : known.keySet()) {
-            if (!isGroup(name)) {
+        SortedMap<String, List<Selector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
+        for (String name : definedGroups.keySet()) {
+            if (!isValidGroupName(name)) {
                 return Optional.of(
                         "'" + name + "' is no name of a group; use a-z 0-9 _ and -, and begin with a letter");
             }
-            if (known.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
+            if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
                 return Optional.of("group " + name + " has a group in it; name its members instead");
             }
         }
-        Optional<String> missing = selectors()
-                .filter(selector -> selector.kind() == Selector.Kind.GROUP && !known.containsKey(selector.value()))
+        Optional<String> undefinedGroupError = selectors()
+                .filter(selector ->
+                        selector.kind() == Selector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
                 .map(selector -> "there is no group " + selector + " in this policy; a node is written as node:"
                         + selector + ", a tag as tag:" + selector)
                 .findFirst();
-        if (missing.isPresent()) {
-            return missing;
+        if (undefinedGroupError.isPresent()) {
+            return undefinedGroupError;
         }
         for (AccessRule rule : rules) {
             if (rule.from().isEmpty() || rule.to().isEmpty()) {
@@ -85,30 +96,33 @@ public record AccessPolicy(
                 return Optional.of("nothing comes into the fabric from the internet, so no rule opens it from there");
             }
         }
-        long selectors = rules.stream()
+        long selectorCount = rules.stream()
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
                 .mapToLong(selector -> selector.kind() == Selector.Kind.GROUP
-                        ? known.getOrDefault(selector.value(), List.of()).size()
+                        ? definedGroups
+                                .getOrDefault(selector.value(), List.of())
+                                .size()
                         : 1)
                 .sum();
-        return selectors <= Limits.POLICY_SELECTORS
+        return selectorCount <= Limits.MAX_POLICY_SELECTORS
                 ? Optional.empty()
-                : Optional.of("with its groups put in, this policy names " + selectors + " nodes, tags and networks; "
-                        + Limits.POLICY_SELECTORS + " is the limit: use tags for large groups");
+                : Optional.of(
+                        "with its groups put in, this policy names " + selectorCount + " nodes, tags and networks; "
+                                + Limits.MAX_POLICY_SELECTORS + " is the limit: use tags for large groups");
     }
 
-    /** Returns every selector of the rules, the tests and the groups. */
+    /** Returns all selectors that appear in the rules, tests and groups. */
     Stream<Selector> selectors() {
         return Stream.of(
                         rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
                         tests().stream().flatMap(test -> Stream.of(test.from(), test.to())),
                         Stream.ofNullable(groups)
-                                .flatMap(all -> all.values().stream())
+                                .flatMap(groupMap -> groupMap.values().stream())
                                 .flatMap(List::stream))
-                .flatMap(part -> part);
+                .flatMap(stream -> stream);
     }
 
-    private static boolean isGroup(String name) {
+    private static boolean isValidGroupName(String name) {
         try {
             return Selector.parse(name).kind() == Selector.Kind.GROUP;
         } catch (IllegalArgumentException e) {
@@ -116,17 +130,17 @@ public record AccessPolicy(
         }
     }
 
-    /** Returns the rules with each group's members in its place. */
-    public List<AccessRule> resolved() {
-        List<AccessRule> resolved = new ArrayList<>();
+    /** Returns the rules with every group replaced by its members. */
+    public List<AccessRule> expandedRules() {
+        List<AccessRule> expanded = new ArrayList<>();
         for (AccessRule rule : rules) {
-            resolved.add(new AccessRule(members(rule.from()), members(rule.to()), rule.ports()));
+            expanded.add(new AccessRule(expandGroups(rule.from()), expandGroups(rule.to()), rule.ports()));
         }
-        return resolved;
+        return expanded;
     }
 
-    /** Returns the selectors with each group's members in its place. */
-    public List<Selector> members(List<Selector> selectors) {
+    /** Returns the given selectors with every group replaced by its members. */
+    public List<Selector> expandGroups(List<Selector> selectors) {
         if (groups == null) {
             return selectors;
         }

@@ -4,24 +4,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule opens ports of some nodes and networks to others. Answers to what was opened need no rule.
+ * An ACL rule that allows connections from a set of sources to ports of a set of destinations. Reply traffic needs no
+ * rule of its own. Immutable.
  *
- * @param from those that may begin
- * @param to those that they may reach
- * @param ports the ports that are open; null for all ports and protocols
+ * @param from the sources that may initiate connections
+ * @param to the nodes and subnets that they may connect to
+ * @param ports the allowed ports; null or empty for all ports and protocols
  */
 public record AccessRule(
-        List<Selector> from, List<Selector> to, @Nullable List<Ports> ports) {
+        List<Selector> from, List<Selector> to, @Nullable List<PortRange> ports) {
     public AccessRule {
         from = List.copyOf(from);
         to = List.copyOf(to);
-        // "All ports" is always null, so that equal rules are equal bytes.
+        // Normalize "all ports" to null so that equal rules serialize to equal bytes.
         ports = ports == null || ports.isEmpty() ? null : List.copyOf(ports);
     }
 
-    /** Whether it opens all of these ports. */
-    public boolean opens(Ports wanted) {
-        return ports == null || wanted.isIn(ports);
+    /** Returns whether this rule allows every port in the given range. */
+    public boolean allows(PortRange range) {
+        return ports == null || range.isCoveredBy(ports);
     }
 
     @Override

@@ -3,14 +3,14 @@ package io.wgfabric.api;
 import java.util.Objects;
 
 /**
- * An actor is the one who asks, for authorization and audit.
+ * The principal that submits a command, used for authorization and in the audit log.
  *
- * @param kind the kind of actor
- * @param id its id within that kind; for a join, the token's id
- * @param from the network address it asked from, or empty for the process itself
+ * @param kind the type of principal
+ * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
+ * @param from the network address that the request came from; empty if it originated in this process
  */
 public record Actor(Kind kind, String id, String from) {
-    /** The greatest length of an id or an address, in characters. */
+    /** The maximum length of an ID or source address, in characters. */
     public static final int MAX_LENGTH = 64;
 
     public Actor {
@@ -21,17 +21,17 @@ public record Actor(Kind kind, String id, String from) {
     }
 
     public enum Kind {
-        /** The fabric itself, for what the leader does unasked. */
+        /** The fabric itself, for commands that the leader submits automatically. */
         SYSTEM,
         OPERATOR,
-        /** A management node, or somebody who has its key. */
+        /** A manager, or any client that holds a manager's private key. */
         MANAGER,
         PEER,
-        /** Anybody who holds a join token. */
+        /** The holder of a join token. */
         TOKEN,
         /** An application that embeds the library. */
         APPLICATION,
-        /** A person who has signed in at the identity provider; the id is his access, a colon, and his name. */
+        /** A user who signed in through the identity provider. The ID has the form {@code ACCESS:NAME}. */
         PERSON
     }
 
@@ -39,8 +39,11 @@ public record Actor(Kind kind, String id, String from) {
         return new Actor(Kind.SYSTEM, id, "");
     }
 
-    /** Returns a person with the access that a manager has found for him; a long name is cut. */
-    public static Actor person(Operator.Access access, String name, String from) {
+    /**
+     * Returns the actor for a signed-in user whose access level a manager has verified. The ID is truncated to
+     * {@link #MAX_LENGTH} characters.
+     */
+    public static Actor user(Operator.AccessLevel access, String name, String from) {
         String id = access.text() + ":" + name;
         return new Actor(Kind.PERSON, id.substring(0, Math.min(id.length(), MAX_LENGTH)), from);
     }

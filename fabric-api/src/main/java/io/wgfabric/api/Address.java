@@ -7,15 +7,15 @@ import java.util.Arrays;
 import java.util.regex.Pattern;
 
 /**
- * An IPv4 or IPv6 address, always written as a literal and never resolved by name. Immutable; ordered by family, then
- * by value.
+ * An IPv4 or IPv6 address, parsed only from a literal and never resolved through DNS. Immutable. IPv4 addresses sort
+ * before IPv6 addresses, then by numeric value.
  */
 public final class Address implements Comparable<Address> {
-    private static final Pattern V4 = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
-    private static final Pattern V6 = Pattern.compile("[0-9A-Fa-f:.]{2,45}");
+    private static final Pattern IPV4_PATTERN = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
+    private static final Pattern IPV6_PATTERN = Pattern.compile("[0-9A-Fa-f:.]{2,45}");
 
-    /** The text of a refusal; it does not repeat what was written, which may be a secret in the wrong field. */
-    private static final String FORM = "an address is written as 10.0.0.1 or fd00::1";
+    /** The parse error message. It omits the input, which could be a secret entered in the wrong field. */
+    private static final String INVALID_FORMAT = "an address is written as 10.0.0.1 or fd00::1";
 
     private final byte[] bytes;
 
@@ -23,7 +23,12 @@ public final class Address implements Comparable<Address> {
         this.bytes = bytes;
     }
 
-    /** @param bytes 4 or 16 bytes in network order */
+    /**
+     * Returns the address with the given bytes, which are copied.
+     *
+     * @param bytes 4 or 16 bytes in network byte order
+     * @throws IllegalArgumentException if the array has any other length
+     */
     public static Address of(byte[] bytes) {
         if (bytes.length != 4 && bytes.length != 16) {
             throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + bytes.length);
@@ -35,17 +40,21 @@ public final class Address implements Comparable<Address> {
         return new Address(address.getAddress());
     }
 
-    /** @throws IllegalArgumentException if it is not the literal of an address */
+    /**
+     * Parses an IP address literal such as {@code 10.0.0.1} or {@code fd00::1}.
+     *
+     * @throws IllegalArgumentException if the text is not a literal, or has brackets or a zone ID
+     */
     public static Address parse(String text) {
-        boolean literal = V4.matcher(text).matches()
-                || (text.indexOf(':') >= 0 && V6.matcher(text).matches());
-        if (!literal) {
-            throw new IllegalArgumentException(FORM);
+        boolean isLiteral = IPV4_PATTERN.matcher(text).matches()
+                || (text.indexOf(':') >= 0 && IPV6_PATTERN.matcher(text).matches());
+        if (!isLiteral) {
+            throw new IllegalArgumentException(INVALID_FORMAT);
         }
         try {
             return of(InetAddress.getByName(text));
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException(FORM, e);
+            throw new IllegalArgumentException(INVALID_FORMAT, e);
         }
     }
 
@@ -61,7 +70,7 @@ public final class Address implements Comparable<Address> {
         return bytes.length == 4;
     }
 
-    /** Returns the length of the address: 32 or 128. */
+    /** Returns the address length in bits: 32 or 128. */
     public int bits() {
         return bytes.length * 8;
     }
@@ -70,14 +79,17 @@ public final class Address implements Comparable<Address> {
         return bytes.clone();
     }
 
-    /** Returns this address with zeros after its first bits; itself if they are zeros already. */
+    /**
+     * Returns this address with all but the first {@code length} bits cleared, or this instance if they are already
+     * zero.
+     */
     Address masked(int length) {
         byte[] masked = bytes;
         for (int i = length / Byte.SIZE; i < bytes.length; i++) {
-            byte kept = (byte) (bytes[i] & 0xff00 >> Math.max(0, length - i * Byte.SIZE));
-            if (kept != bytes[i]) {
+            byte maskedByte = (byte) (bytes[i] & 0xff00 >> Math.max(0, length - i * Byte.SIZE));
+            if (maskedByte != bytes[i]) {
                 masked = masked == bytes ? bytes.clone() : masked;
-                masked[i] = kept;
+                masked[i] = maskedByte;
             }
         }
         return masked == bytes ? this : new Address(masked);
@@ -95,29 +107,33 @@ public final class Address implements Comparable<Address> {
         }
     }
 
-    /** Returns the address after it; after the last of a family comes the first. */
+    /** Returns the next address, wrapping around at the end of the address family. */
     public Address next() {
         return step(1, (byte) 0);
     }
 
-    /** Returns the address before it; before the first of a family comes the last. */
+    /** Returns the previous address, wrapping around at the start of the address family. */
     public Address previous() {
         return step(-1, (byte) -1);
     }
 
-    /** @param carries the value of a byte after the step that makes the byte before it change too */
-    private Address step(int by, byte carries) {
-        byte[] stepped = bytes.clone();
-        for (int i = stepped.length - 1; i >= 0; i--) {
-            stepped[i] = (byte) (stepped[i] + by);
-            if (stepped[i] != carries) {
+    /**
+     * Adds 1 or -1 to this address.
+     *
+     * @param carryValue the resulting byte value that indicates a carry into the next more significant byte
+     */
+    private Address step(int delta, byte carryValue) {
+        byte[] result = bytes.clone();
+        for (int i = result.length - 1; i >= 0; i--) {
+            result[i] = (byte) (result[i] + delta);
+            if (result[i] != carryValue) {
                 break;
             }
         }
-        return new Address(stepped);
+        return new Address(result);
     }
 
-    /** Returns the prefix that holds this address alone: a /32 or a /128. */
+    /** Returns the single-address prefix (/32 or /128) of this address. */
     public Prefix toPrefix() {
         return Prefix.of(this, bits());
     }
@@ -138,20 +154,20 @@ public final class Address implements Comparable<Address> {
         return Arrays.hashCode(bytes);
     }
 
-    /** Returns the RFC 5952 form for IPv6, and the dotted form for IPv4. */
+    /** Returns dotted-decimal notation for IPv4 and the canonical RFC 5952 form for IPv6. */
     @Override
     public String toString() {
         if (isV4()) {
             return (bytes[0] & 0xff) + "." + (bytes[1] & 0xff) + "." + (bytes[2] & 0xff) + "." + (bytes[3] & 0xff);
         }
-        return compressed();
+        return toCompressedString();
     }
 
     /**
-     * Returns the form of RFC 5952 section 4: lower case, no leading zeros, the first longest run of two or more zero
-     * groups as "::".
+     * Formats an IPv6 address as in RFC 5952 section 4: lower case, no leading zeros, and "::" for the first longest
+     * run of two or more zero groups.
      */
-    private String compressed() {
+    private String toCompressedString() {
         int[] groups = new int[8];
         for (int i = 0; i < 8; i++) {
             groups[i] = (bytes[2 * i] & 0xff) << 8 | (bytes[2 * i + 1] & 0xff);

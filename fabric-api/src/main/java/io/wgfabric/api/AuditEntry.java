@@ -4,16 +4,17 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of the audit chain: who did what, when, and with what outcome.
+ * An entry of the hash-chained audit log, recording the actor, time and outcome of one command.
  *
- * @param number its place in the chain, from 1
- * @param revision the revision of the command
- * @param action the command's name
- * @param subject what it was about: a node, a token
- * @param outcome {@code accepted}, or the {@link Rejection.Reason#slug} of the refusal
- * @param detail one line for people; never a secret
- * @param manager the manager that proposed it, by its id in the log; the leader vouches for it. Null below level 4
- * @param hash SHA-256 over the hash before and this entry's fields
+ * @param number the position in the log, starting at 1
+ * @param revision the revision at which the command was applied
+ * @param action the command name, such as {@code create-token}
+ * @param subject the object of the command, such as a node or token ID
+ * @param outcome {@code accepted}, or the {@link Rejection.Reason#slug} of the rejection
+ * @param detail a human-readable line; never contains a secret
+ * @param manager the Raft member ID of the manager that proposed the command, verified by the leader; null below
+ *     feature level 4
+ * @param hash the SHA-256 of the previous entry's hash and this entry's other fields
  */
 public record AuditEntry(
         long number,

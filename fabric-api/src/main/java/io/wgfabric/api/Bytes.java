@@ -5,7 +5,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** An immutable string of bytes with value equality: a hash, a certificate, a ciphertext. Never a secret in clear. */
+/**
+ * An immutable byte string with value equality, used for hashes, certificates and ciphertext. Must not hold plaintext
+ * secrets, because {@link #toString} prints the content.
+ */
 public final class Bytes {
     private final byte[] array;
 
@@ -13,12 +16,12 @@ public final class Bytes {
         this.array = array;
     }
 
-    /** Copies the bytes. */
+    /** Returns a byte string that holds a copy of the array. */
     public static Bytes of(byte[] array) {
         return new Bytes(array.clone());
     }
 
-    /** Returns the SHA-256 (FIPS 180-4) of the parts one after another. */
+    /** Returns the SHA-256 (FIPS 180-4) of the concatenated arrays. */
     public static Bytes sha256(byte[]... parts) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -39,7 +42,7 @@ public final class Bytes {
         return array.length;
     }
 
-    /** Returns a copy. */
+    /** Returns a copy of the bytes. */
     public byte[] toArray() {
         return array.clone();
     }
@@ -58,7 +61,7 @@ public final class Bytes {
         return Arrays.hashCode(array);
     }
 
-    /** Returns hexadecimal digits, cut after 32 bytes. */
+    /** Returns the bytes in hexadecimal, truncated after 32 bytes. */
     @Override
     public String toString() {
         return array.length <= 32 ? hex() : HexFormat.of().formatHex(array, 0, 32) + "…";

@@ -6,18 +6,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts that hold for the cluster as a whole.
+ * The identity and cluster-wide settings of a fabric.
  *
- * @param epoch grows when the cluster is recovered or restored, so that nodes refuse what managers of the dead epoch
- *     still say
- * @param level the level whose commands all managers understand; it only grows
- * @param caCertificate the certificate authority's certificate, DER; while another one follows it, the older one's
- * @param mesh null, as first written, for {@link MeshPolicy#FIRST}
- * @param preshared null, as first written, for {@link PresharedKeys#NEVER}
- * @param policies the newest access policies, the one in force last; null, as first written, if there never was one
- * @param names null, as first written, for {@link Dns#FIRST}
- * @param gateways null while the cluster never had a gateway
- * @param provider null while people cannot sign in by OpenID Connect
+ * @param epoch incremented by every recovery or restore, so that nodes reject messages from managers of an earlier
+ *     epoch
+ * @param level the feature level, whose commands all managers support; never decreases
+ * @param pools the prefixes from which overlay addresses are allocated, at most {@link Limits#MAX_POOLS}
+ * @param caCertificate the DER-encoded CA certificate; during a CA rotation, that of the old CA
+ * @param mesh the mesh settings; null for {@link MeshSettings#DEFAULT}
+ * @param preshared the PSK state; null for {@link PresharedKeyState#INITIAL}
+ * @param policies the most recent access policy versions, the active one last; null if none was ever set
+ * @param names the DNS settings; null for {@link DnsSettings#DEFAULT}
+ * @param gateways the gateway settings; null if no gateway was ever configured
+ * @param provider the OpenID Connect provider; null if user sign-in is disabled
  */
 public record Cluster(
         ClusterId id,
@@ -26,23 +27,23 @@ public record Cluster(
         List<Prefix> pools,
         Bytes caCertificate,
         Instant created,
-        @Nullable MeshPolicy mesh,
-        @Nullable PresharedKeys preshared,
+        @Nullable MeshSettings mesh,
+        @Nullable PresharedKeyState preshared,
         @Nullable List<PolicyVersion> policies,
-        @Nullable Dns names,
-        @Nullable Gateways gateways,
+        @Nullable DnsSettings names,
+        @Nullable GatewaySettings gateways,
         @Nullable IdentityProvider provider) {
 
-    /** Creates a cluster whose administrators have said nothing of the mesh. */
+    /** Creates a cluster with default settings. */
     public Cluster(ClusterId id, long epoch, int level, List<Prefix> pools, Bytes caCertificate, Instant created) {
         this(id, epoch, level, pools, caCertificate, created, null, null, null, null, null, null);
     }
 
-    public MeshPolicy meshPolicy() {
-        return mesh == null ? MeshPolicy.FIRST : mesh;
+    public MeshSettings meshSettings() {
+        return mesh == null ? MeshSettings.DEFAULT : mesh;
     }
 
-    public Cluster withMesh(MeshPolicy policy) {
+    public Cluster withMeshSettings(MeshSettings settings) {
         return new Cluster(
                 id,
                 epoch,
@@ -50,7 +51,7 @@ public record Cluster(
                 pools,
                 caCertificate,
                 created,
-                policy,
+                settings,
                 preshared,
                 policies,
                 names,
@@ -58,16 +59,16 @@ public record Cluster(
                 provider);
     }
 
-    public PresharedKeys presharedKeys() {
-        return preshared == null ? PresharedKeys.NEVER : preshared;
+    public PresharedKeyState presharedKeys() {
+        return preshared == null ? PresharedKeyState.INITIAL : preshared;
     }
 
-    public Cluster withPresharedKeys(PresharedKeys keys) {
+    public Cluster withPresharedKeys(PresharedKeyState keys) {
         return new Cluster(
                 id, epoch, level, pools, caCertificate, created, mesh, keys, policies, names, gateways, provider);
     }
 
-    /** Returns the access policy in force; nothing while every node reaches every other. */
+    /** Returns the active access policy, or empty if all traffic between nodes is allowed. */
     public Optional<AccessPolicy> accessPolicy() {
         List<PolicyVersion> versions = policyVersions();
         return versions.isEmpty()
@@ -75,7 +76,10 @@ public record Cluster(
                 : Optional.ofNullable(versions.get(versions.size() - 1).policy());
     }
 
-    /** Returns the newest access policies, the one in force last; empty if there never was one. */
+    /**
+     * Returns up to {@link Limits#MAX_POLICY_VERSIONS} recent access policy versions, the active one last, or an empty
+     * list if none was ever set.
+     */
     public List<PolicyVersion> policyVersions() {
         return policies == null ? List.of() : policies;
     }
@@ -85,23 +89,45 @@ public record Cluster(
                 id, epoch, level, pools, caCertificate, created, mesh, preshared, versions, names, gateways, provider);
     }
 
-    public Dns dns() {
-        return names == null ? Dns.FIRST : names;
+    public DnsSettings dns() {
+        return names == null ? DnsSettings.DEFAULT : names;
     }
 
-    public Cluster withDns(Dns dns) {
+    public Cluster withDns(DnsSettings dns) {
         return new Cluster(
                 id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns, gateways, provider);
     }
 
-    public Cluster withGateways(Gateways shared) {
+    public Cluster withGateways(GatewaySettings newGateways) {
         return new Cluster(
-                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, shared, provider);
+                id,
+                epoch,
+                level,
+                pools,
+                caCertificate,
+                created,
+                mesh,
+                preshared,
+                policies,
+                names,
+                newGateways,
+                provider);
     }
 
-    public Cluster withProvider(@Nullable IdentityProvider other) {
+    public Cluster withProvider(@Nullable IdentityProvider newProvider) {
         return new Cluster(
-                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, other);
+                id,
+                epoch,
+                level,
+                pools,
+                caCertificate,
+                created,
+                mesh,
+                preshared,
+                policies,
+                names,
+                gateways,
+                newProvider);
     }
 
     public Cluster withCreated(Instant time) {

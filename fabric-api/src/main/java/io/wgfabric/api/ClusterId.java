@@ -1,25 +1,32 @@
 package io.wgfabric.api;
 
-/** A cluster's id: {@code c-} and 13 characters of base32hex (RFC 4648 section 7), 64 random or derived bits. */
+/**
+ * The unique ID of a cluster: {@code c-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64 random
+ * or derived bits.
+ */
 public record ClusterId(String text) implements Comparable<ClusterId> {
 
     public ClusterId {
-        Ids.check("c-", text, "a cluster id");
+        IdFormat.check("c-", text, "a cluster id");
     }
 
-    /** @throws IllegalArgumentException if it does not have the form of a cluster id */
+    /**
+     * Parses a cluster ID such as {@code c-0123456789abc}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid cluster ID
+     */
     public static ClusterId parse(String text) {
         return new ClusterId(text);
     }
 
-    /** Whether {@link #parse} takes it. */
+    /** Returns whether the text is a valid cluster ID. */
     public static boolean isValid(String text) {
-        return Ids.isValid("c-", text);
+        return IdFormat.isValid("c-", text);
     }
 
-    /** Returns the id for 64 bits. */
+    /** Returns the ID that encodes the given 64 bits. */
     public static ClusterId of(long bits) {
-        return new ClusterId(Ids.format("c-", bits));
+        return new ClusterId(IdFormat.format("c-", bits));
     }
 
     @Override

@@ -7,27 +7,38 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wish to change the fabric. All-or-nothing; decided in one place, in one order, the same on every manager. No part
- * is null but those that say so: what reaches the log must be whole, since the machine never throws.
+ * A request to change the replicated state, submitted with {@link Fabric#submit}. Commands are atomic, and every
+ * manager applies them in the same order with the same outcome.
+ *
+ * <p>Constructors throw {@link NullPointerException} for a null component unless it is marked nullable. The state
+ * machine never throws, so an incomplete command must not reach the log.
  */
 public sealed interface Command {
 
     /**
-     * Returns the cluster level that this command needs for its content, since older managers do not read parts that
-     * came later.
+     * Returns the minimum feature level that this command's field values require, because older managers cannot read
+     * fields that were added later.
      */
-    default int contentLevel() {
+    default int contentFeatureLevel() {
         return 1;
     }
 
-    /** @param cascade also quarantine every node that joined with it */
+    /**
+     * Revokes a join token so that no more nodes can join with it.
+     *
+     * @param cascade whether to also quarantine every node that joined with the token, except the last active manager
+     */
     record RevokeToken(TokenId token, boolean cascade) implements Command {
         public RevokeToken {
             Objects.requireNonNull(token);
         }
     }
 
-    /** Takes a node out for good: it left, or an operator removed it. */
+    /**
+     * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
+     *
+     * @param reason at most {@link Limits#MAX_REASON_LENGTH} characters
+     */
     record RemoveNode(NodeId node, String reason) implements Command {
         public RemoveNode {
             Objects.requireNonNull(node);
@@ -36,9 +47,12 @@ public sealed interface Command {
     }
 
     /**
-     * Cuts a node off. One whose quarantine would end by itself gets another instead.
+     * Quarantines a node, which removes it from every other node's WireGuard configuration. Replaces an existing
+     * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
      *
-     * @param period the time after which it ends by itself, counted from the state's time; null for never
+     * @param reason at most {@link Limits#MAX_REASON_LENGTH} characters
+     * @param period how long the quarantine lasts, from 1 second to {@link Limits#MAX_QUARANTINE_DURATION}, counted
+     *     from {@link FabricView#time}; null for no expiry
      */
     record QuarantineNode(
             NodeId node, String reason, @Nullable Duration period) implements Command {
@@ -47,13 +61,13 @@ public sealed interface Command {
             Objects.requireNonNull(reason);
         }
 
-        /** Cuts a node off until it is released. */
+        /** Creates a command that quarantines a node until it is released. */
         public QuarantineNode(NodeId node, String reason) {
             this(node, reason, null);
         }
 
         @Override
-        public int contentLevel() {
+        public int contentFeatureLevel() {
             return period == null ? 1 : 2;
         }
     }
@@ -64,7 +78,10 @@ public sealed interface Command {
         }
     }
 
-    /** Begins a rotation of a node's keys; see {@link Rotation}. */
+    /**
+     * Starts a rotation of a node's WireGuard keys; see {@link KeyRotation}. Rejected for a device, an inactive node
+     * and a node that is already rotating.
+     */
     record RotateNodeKey(NodeId node) implements Command {
         public RotateNodeKey {
             Objects.requireNonNull(node);
@@ -72,8 +89,11 @@ public sealed interface Command {
     }
 
     /**
-     * Lets the cluster give addresses of one more prefix. Nodes keep those that they have; a node from before the first
-     * pool of a family has none of that family.
+     * Adds an address pool. Existing nodes keep their addresses, and do not gain one when the first pool of an address
+     * family is added.
+     *
+     * @param pool a private IPv4 prefix (/8 to /30) or a prefix within {@code fd00::/8} (/48 to /120) that overlaps no
+     *     other pool or approved subnet route
      */
     record AddPool(Prefix pool) implements Command {
         public AddPool {
@@ -82,8 +102,8 @@ public sealed interface Command {
     }
 
     /**
-     * Keeps an address for the node of a name: the one that has it now, or the next that joins. One of each family for
-     * a name.
+     * Reserves an address for a node name, whether that node currently leases the address or joins later. A name can
+     * have one reservation per address family.
      */
     record ReserveAddress(Address address, NodeName name) implements Command {
         public ReserveAddress {
@@ -92,7 +112,7 @@ public sealed interface Command {
         }
     }
 
-    /** Drops an address's reservation; if it has none, ends its rest. */
+    /** Deletes the reservation of an address or, if it has none, ends its cool-down. */
     record ReleaseAddress(Address address) implements Command {
         public ReleaseAddress {
             Objects.requireNonNull(address);
@@ -100,9 +120,9 @@ public sealed interface Command {
     }
 
     /**
-     * Adds an operator. His credential is made by whoever asks; the managers learn the hash of its secret alone.
+     * Adds an operator. The caller generates the credential; managers store only the hash of its secret.
      *
-     * @param operator with an id and a name that no other has
+     * @param operator the new operator, whose ID and name must be unique
      */
     record CreateOperator(Operator operator) implements Command {
         public CreateOperator {
@@ -110,14 +130,14 @@ public sealed interface Command {
         }
     }
 
-    /** Forgets an operator, so that his credential is good for nothing any more; refused for the last admin. */
+    /** Deletes an operator, which invalidates its credential. Rejected for the last admin. */
     record RevokeOperator(OperatorId operator) implements Command {
         public RevokeOperator {
             Objects.requireNonNull(operator);
         }
     }
 
-    /** Lets a pending node into the mesh. */
+    /** Approves a pending node, which adds it to the mesh. */
     record ApproveNode(NodeId node) implements Command {
         public ApproveNode {
             Objects.requireNonNull(node);
@@ -125,24 +145,31 @@ public sealed interface Command {
     }
 
     /**
-     * Ends a rotation: what the old key signed is not believed any more.
+     * Completes a signing key rotation, after which signatures of the old key are no longer trusted. Retiring a token
+     * key or CA also revokes the join tokens that depend on it.
      *
      * @param generation the generation of the old key
      */
-    record RetireSigningKey(SigningKey key, int generation) implements Command {
+    record RetireSigningKey(SigningKeyType key, int generation) implements Command {
         public RetireSigningKey {
             Objects.requireNonNull(key);
         }
     }
 
-    /** Sets the policy of the mesh as a whole. Refused if nobody could be a hub where hubs are wanted. */
-    record SetMeshPolicy(MeshPolicy policy) implements Command {
+    /**
+     * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub, or if the full
+     * mesh is requested while tenants exist.
+     */
+    record SetMeshPolicy(MeshSettings policy) implements Command {
         public SetMeshPolicy {
             Objects.requireNonNull(policy);
         }
     }
 
-    /** Sets whether a node forwards between others. Refused for one that the others cannot reach. */
+    /**
+     * Sets whether a node is a hub, which forwards traffic between other nodes. A node without a reachable endpoint
+     * cannot become a hub.
+     */
     record SetHub(NodeId node, boolean hub) implements Command {
         public SetHub {
             Objects.requireNonNull(node);
@@ -150,11 +177,11 @@ public sealed interface Command {
     }
 
     /**
-     * Approves networks that a node has offered, so that the others send to them through it; those left out are
-     * approved no longer.
+     * Sets which of a node's advertised subnet routes are approved. Other nodes send traffic for those subnets through
+     * it. Routes that are not listed lose their approval.
      *
-     * @param sameSite true if networks that overlap with those of other nodes are the same machines, else null. For a
-     *     network that another node carries, this one then stands by
+     * @param sameSite true if routes that overlap those of other nodes lead to the same site, otherwise null. This node
+     *     then becomes a standby for any route that another node actively serves
      */
     record ApproveRoutes(
             NodeId node, List<Prefix> networks, @Nullable Boolean sameSite) implements Command {
@@ -164,26 +191,26 @@ public sealed interface Command {
             sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
         }
 
-        /** Approves networks that no other node leads to. */
+        /** Creates a command that approves routes that must not overlap those of other nodes. */
         public ApproveRoutes(NodeId node, List<Prefix> networks) {
             this(node, networks, null);
         }
 
         @Override
-        public int contentLevel() {
+        public int contentFeatureLevel() {
             return sameSite == null ? 1 : 7;
         }
     }
 
     /**
-     * Sets the state's time to what the managers' clocks agree on, also back. What began later than that, by a clock
-     * that was wrong, begins now and lasts as long as it was to last.
+     * Resets the state's time to the cluster time on which the managers' clocks agree, even if that moves it backward.
+     * Anything that a wrong clock dated in the future is moved to the present and keeps its duration.
      */
     record SetTime() implements Command {}
 
     /**
-     * Lets a node back in that was away too long to renew its certificate: from now on it can, for as long as after its
-     * expiry. The node keeps its name, its addresses and its keys.
+     * Allows a node that was offline for too long to renew its certificate, as if the certificate had just expired. The
+     * node keeps its name, addresses and keys.
      */
     record RenewNode(NodeId node) implements Command {
         public RenewNode {
@@ -191,7 +218,7 @@ public sealed interface Command {
         }
     }
 
-    /** Gives a node another name; addresses that are reserved for the old one are reserved for the new one. */
+    /** Renames a node and moves its address reservations to the new name. */
     record RenameNode(NodeId node, NodeName name) implements Command {
         public RenameNode {
             Objects.requireNonNull(node);
@@ -199,7 +226,12 @@ public sealed interface Command {
         }
     }
 
-    /** @param tags all that the node has from now on */
+    /**
+     * Replaces the tags of a node.
+     *
+     * @param tags the complete new set: at most {@link Limits#MAX_TAGS} tags, each 1 to {@link Limits#MAX_TAG_LENGTH}
+     *     printable ASCII characters without spaces
+     */
     record TagNode(NodeId node, SortedSet<String> tags) implements Command {
         public TagNode {
             Objects.requireNonNull(node);
@@ -207,20 +239,24 @@ public sealed interface Command {
         }
     }
 
-    /** @param policy the access policy in force from now on; null if every node may reach every other */
+    /**
+     * Replaces the access policy.
+     *
+     * @param policy the new policy; null to allow all traffic between nodes
+     */
     record SetPolicy(@Nullable AccessPolicy policy) implements Command {
         @Override
-        public int contentLevel() {
+        public int contentFeatureLevel() {
             return policy != null && policy.selectors().anyMatch(Selector.parse("role:device")::equals) ? 7 : 1;
         }
     }
 
     /**
-     * Changes the names of the fabric that no node has by itself.
+     * Changes the fabric's DNS domain and custom DNS records.
      *
-     * @param domain null to leave it
-     * @param add records with names that no node has
-     * @param remove names, with all their records; taken away first
+     * @param domain the new domain; null to leave it unchanged
+     * @param add records to add; their names must not belong to a node
+     * @param remove names whose records are deleted, before any are added
      */
     record ChangeDns(@Nullable String domain, List<DnsRecord> add, List<NodeName> remove) implements Command {
         public ChangeDns {
@@ -229,16 +265,20 @@ public sealed interface Command {
         }
     }
 
-    /** Sets the name servers of a private domain; without any the domain has no rule any more. */
-    record SetUpstream(Dns.Upstream upstream) implements Command {
+    /** Sets the upstream DNS servers of a private domain. An empty server list removes the domain. */
+    record SetUpstream(DnsSettings.Upstream upstream) implements Command {
         public SetUpstream {
             Objects.requireNonNull(upstream);
         }
     }
 
-    /** @param provider the one at which people sign in from now on; null for none, which ends their sessions */
+    /**
+     * Sets the OpenID Connect provider through which users sign in.
+     *
+     * @param provider the new provider; null to disable sign-in and end all user sessions
+     */
     record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
-    /** The fabric makes commands of this kind for itself and its nodes. Applications neither make nor implement them. */
+    /** A command that the fabric creates for itself or its nodes. Applications must not create or implement these. */
     non-sealed interface Internal extends Command {}
 }

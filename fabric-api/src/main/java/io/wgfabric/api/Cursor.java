@@ -1,14 +1,14 @@
 package io.wgfabric.api;
 
 /**
- * A cursor is a place in the history of a fabric. It means the same on every manager and after every restart, so an
- * application stores its text beside what it has done. Immutable.
+ * A position in the audit log, from which {@link Fabric#changesAfter} resumes. A cursor is valid on every manager and
+ * across restarts, so an application can store its text form together with its own progress. Immutable.
  *
- * @param epoch see {@link Edition}
- * @param entry the number of the last entry of the audit chain that was read; 0 for none
+ * @param epoch the cluster epoch, at least 1; see {@link StateVersion}
+ * @param entry the number of the last audit entry that was read; 0 for none
  */
 public record Cursor(long epoch, long entry) {
-    /** The place before all that has happened. */
+    /** The position before the first audit entry. */
     public static final Cursor START = new Cursor(1, 0);
 
     public Cursor {
@@ -17,7 +17,11 @@ public record Cursor(long epoch, long entry) {
         }
     }
 
-    /** @throws IllegalArgumentException if this is not what {@link #toString} gives */
+    /**
+     * Parses the {@code EPOCH:ENTRY} form that {@link #toString} returns.
+     *
+     * @throws IllegalArgumentException if the text is not a valid cursor
+     */
     public static Cursor parse(String text) {
         if (!text.matches("[0-9]{1,18}:[0-9]{1,18}")) {
             throw new IllegalArgumentException("a cursor is written as EPOCH:ENTRY, such as 1:42");

@@ -3,19 +3,26 @@ package io.wgfabric.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A name of the fabric that no node has by itself.
+ * A custom DNS record in the fabric's domain, in addition to the names of nodes.
  *
- * @param target an address, or the name of a node whose addresses it has
+ * <p>The state machine hashes this record's default {@code toString} into the replicated state, so the names of the
+ * record and its components must not change.
+ *
+ * @param target an IP address, or the name of the node for which this record is an alias
  */
 public record DnsRecord(NodeName name, String target) {
-    /** @throws IllegalArgumentException if the target is neither an address nor a name */
+    /**
+     * Creates a record.
+     *
+     * @throws IllegalArgumentException if the target is neither an IP address nor a valid node name
+     */
     public DnsRecord {
-        if (parsed(target) == null) {
-            var unused = new NodeName(target); // throws if it is no name
+        if (tryParseAddress(target) == null) {
+            var unused = new NodeName(target); // throws if the name is invalid
         }
     }
 
-    private static @Nullable Address parsed(String text) {
+    private static @Nullable Address tryParseAddress(String text) {
         try {
             return Address.parse(text);
         } catch (IllegalArgumentException e) {
@@ -23,12 +30,12 @@ public record DnsRecord(NodeName name, String target) {
         }
     }
 
-    /** Returns the address; null if the record is another name for a node. */
+    /** Returns the target address, or null if the record is an alias for a node. */
     public @Nullable Address address() {
-        return parsed(target);
+        return tryParseAddress(target);
     }
 
-    /** Returns the type of the record: {@code A}, {@code AAAA} or {@code CNAME} (RFC 1035 section 3.2.2, RFC 3596). */
+    /** Returns the record type: {@code A}, {@code AAAA} or {@code CNAME} (RFC 1035 section 3.2.2, RFC 3596). */
     public String type() {
         Address address = address();
         return address == null ? "CNAME" : address.isV4() ? "A" : "AAAA";

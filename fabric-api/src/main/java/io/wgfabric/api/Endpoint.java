@@ -1,8 +1,13 @@
 package io.wgfabric.api;
 
-/** A UDP or TCP endpoint outside the overlay: an address literal and a port. Immutable. */
+/**
+ * The IP address and UDP or TCP port of a socket outside the overlay network. Immutable.
+ *
+ * @param port 1 to 65535
+ */
 public record Endpoint(Address address, int port) implements Comparable<Endpoint> {
-    private static final String FORM = "an endpoint is written as ADDRESS:PORT, that of IPv6 as [ADDRESS]:PORT";
+    private static final String INVALID_FORMAT =
+            "an endpoint is written as ADDRESS:PORT, that of IPv6 as [ADDRESS]:PORT";
 
     public Endpoint {
         if (port < 1 || port > 65_535) {
@@ -10,22 +15,26 @@ public record Endpoint(Address address, int port) implements Comparable<Endpoint
         }
     }
 
-    /** @throws IllegalArgumentException if it is neither {@code 192.0.2.1:51820} nor {@code [2001:db8::1]:51820} */
+    /**
+     * Parses an endpoint such as {@code 192.0.2.1:51820} or {@code [2001:db8::1]:51820}.
+     *
+     * @throws IllegalArgumentException if the text is malformed or the port is out of range
+     */
     public static Endpoint parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 1) {
-            throw new IllegalArgumentException(FORM);
+            throw new IllegalArgumentException(INVALID_FORMAT);
         }
         String host = text.substring(0, colon);
         if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
         } else if (host.indexOf(':') >= 0) {
-            throw new IllegalArgumentException(FORM);
+            throw new IllegalArgumentException(INVALID_FORMAT);
         }
         try {
             return new Endpoint(Address.parse(host), Integer.parseInt(text.substring(colon + 1)));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(FORM, e);
+            throw new IllegalArgumentException(INVALID_FORMAT, e);
         }
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.api;
 import java.time.Instant;
 import java.util.List;
 
-/** An event says what an accepted command did. Events name things; {@link FabricView} has them. */
+/** A change made by an accepted command. Events mostly carry IDs; look up the objects in a {@link FabricView}. */
 public sealed interface Event {
 
     record ClusterBootstrapped(ClusterId cluster) implements Event {}
@@ -14,13 +14,16 @@ public sealed interface Event {
 
     record NodeJoined(NodeId node) implements Event {}
 
-    /** The node's keys, endpoints, state or rotation changed. */
+    /** A node was modified, for example its keys, endpoints, state or rotation phase. */
     record NodeChanged(NodeId node) implements Event {}
 
-    /** The node has left or was removed; {@link FabricView#removedNode} says which, and what it was. */
+    /** A node left or was removed; {@link FabricView#removedNode} returns its tombstone. */
     record NodeLeft(NodeId node) implements Event {}
 
-    /** A token has admitted a node. Only {@link Changes} have this event; it stands before that node's join. */
+    /**
+     * A node joined with a token. This event appears only in a {@link ChangeBatch}, before the node's
+     * {@link NodeJoined}.
+     */
     record TokenUsed(TokenId token, NodeId node) implements Event {}
 
     record RefusalRecorded() implements Event {}
@@ -35,32 +38,37 @@ public sealed interface Event {
 
     record AddressReserved(Address address, NodeName name) implements Event {}
 
-    /** The address's reservation was dropped, or its rest ended. */
+    /** The reservation of an address was deleted, or its cool-down was ended. */
     record AddressReleased(Address address) implements Event {}
 
     record OperatorCreated(OperatorId operator) implements Event {}
 
     record OperatorRevoked(OperatorId operator) implements Event {}
 
-    /** Another generation of the key is known, used, or retired. */
-    record SigningKeyChanged(SigningKey key, SigningKeys keys) implements Event {}
+    /** A generation of a signing key was published, activated or retired. */
+    record SigningKeyChanged(SigningKeyType key, SigningKeyGenerations keys) implements Event {}
 
-    record MeshPolicySet(MeshPolicy policy) implements Event {}
+    record MeshPolicySet(MeshSettings policy) implements Event {}
 
-    /** @param number the number of the version that is in force now */
+    /**
+     * The access policy was replaced.
+     *
+     * @param number the version number of the now active policy
+     */
     record PolicySet(int number) implements Event {}
 
-    record DnsChanged(Dns dns) implements Event {}
+    record DnsChanged(DnsSettings dns) implements Event {}
 
     record IdentityProviderSet() implements Event {}
 
-    /** Pre-shared keys were switched on or off, or were so already. */
-    record PresharedKeysSet(PresharedKeys keys) implements Event {}
+    /** Pre-shared keys were enabled or disabled, or were already in the requested state. */
+    record PresharedKeysSet(PresharedKeyState keys) implements Event {}
 
     /**
-     * The state's time is what the managers' clocks agree on.
+     * The state's time was reset to the cluster time on which the managers' clocks agree.
      *
-     * @param letIn the nodes whose quarantines had ended by the wrong time, and that may have to be quarantined again
+     * @param letIn the nodes whose quarantine expired early because of the wrong time, and which may need to be
+     *     quarantined again
      */
     record TimeSet(Instant before, Instant now, List<NodeId> letIn) implements Event {}
 }

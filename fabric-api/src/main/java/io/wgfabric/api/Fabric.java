@@ -5,40 +5,48 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * A fabric as an application sees it: one replicated state, changed by commands and watched by revision. Thread-safe.
+ * The application's entry point to a cluster, for submitting commands and for reading and watching the replicated
+ * state. Thread-safe.
  */
 public interface Fabric extends AutoCloseable {
 
     /**
-     * Decides a command, in one order for the whole cluster. Completes with the decision once it is on the disks of a
-     * majority and visible in {@link #view()}, or with {@link UnavailableException} if the cluster cannot decide; then the same command
-     * under the same request id may be asked again, and takes effect once.
+     * Submits a command, which is applied in the same order on every manager.
+     *
+     * <p>The stage completes with the outcome once the command is durable on a quorum and visible in {@link #view()}. A
+     * rejection is a normal result, not an exception. The stage fails with {@link UnavailableException} if the cluster
+     * cannot commit the command; retry with the same request ID, and the command takes effect at most once.
      */
     CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command);
 
-    /** Returns the state as known here; it may lag behind the cluster, and says at which revision it is. */
+    /** Returns the local copy of the state, which may be stale; see {@link FabricView#revision}. */
     FabricView view();
 
-    /** Returns a view that has everything acknowledged anywhere before this call, confirmed by a majority. */
+    /**
+     * Performs a linearizable read: returns a view, confirmed by a quorum, that includes every command acknowledged
+     * before this call.
+     */
     CompletionStage<FabricView> freshView();
 
     /**
-     * Completes with what was decided after a cursor, as soon as there is anything: joins, departures and changes of
-     * nodes, and tokens that were made, used or revoked. One answer covers at most 1,000 decisions. Cancel the future to
-     * stop waiting; it fails with {@link UnavailableException} when the fabric is closed.
+     * Returns the node and token events after a cursor, waiting until at least one newer command has been applied. The
+     * events cover nodes that joined, changed or left, and tokens that were created, used or revoked. One batch spans
+     * at most 1,000 commands.
+     *
+     * <p>Cancel the future to stop waiting. It fails with {@link UnavailableException} when the fabric is closed.
      */
-    CompletableFuture<Changes> changesAfter(Cursor cursor);
+    CompletableFuture<ChangeBatch> changesAfter(Cursor cursor);
 
     /**
-     * Calls the listener after each change with the newest view; changes that come fast may be told in one call. One
-     * call at a time. A listener must not block: a slow one delays the others.
+     * Registers a listener that receives the latest view after each change. Rapid changes may be coalesced into one
+     * call, and calls never overlap. The listener must not block, because that delays other listeners.
      */
     Subscription watch(Consumer<FabricView> listener);
 
     @Override
     void close();
 
-    /** A subscription ends with {@link #close}, which is idempotent. */
+    /** The registration of a listener. {@link #close} cancels it and is idempotent. */
     interface Subscription extends AutoCloseable {
         @Override
         void close();

@@ -7,103 +7,119 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** The whole state at one revision: immutable, so all that is read from one view belongs together. */
+/**
+ * An immutable view of the replicated state at one revision. All values read from one view are consistent with each
+ * other.
+ */
 public interface FabricView {
 
     Revision revision();
 
-    /** Returns the newest time that a command carried; the state knows no other clock. */
+    /** Returns the state's time, which is the latest timestamp carried by a command. The state has no other clock. */
     Instant time();
 
-    /** Returns the cluster; empty until it was bootstrapped. */
+    /** Returns the cluster, or empty before bootstrap. */
     Optional<Cluster> cluster();
 
-    /** Returns the edition of this state; of epoch 0 until the cluster was bootstrapped. */
-    default Edition edition() {
-        return new Edition(cluster().map(Cluster::epoch).orElse(0L), revision());
+    /** Returns the version of this state. The epoch is 0 before bootstrap. */
+    default StateVersion stateVersion() {
+        return new StateVersion(cluster().map(Cluster::epoch).orElse(0L), revision());
     }
 
-    /** Returns all nodes in the order of their ids. */
+    /** Returns all nodes, ordered by ID. */
     Collection<Node> nodes();
 
-    /** Returns the nodes that are managers; costs nothing for the other nodes, like {@link #routers}. */
+    /** Returns the managers, ordered by ID. Like {@link #routers}, this uses an index and does not scan all nodes. */
     Collection<Node> managers();
 
-    /** Returns the nodes that others need for more than their own packets ({@link Node#isRouter}). */
+    /** Returns the managers, hubs and subnet routers ({@link Node#isRouter}), ordered by ID. */
     Collection<Node> routers();
 
     Optional<Node> node(NodeId id);
 
     Optional<Node> node(NodeName name);
 
-    /** Returns the node that has this address, or none. */
+    /** Returns the node that leases the given overlay address, if any. */
     Optional<Node> node(Address address);
 
-    /** Returns the pools in the order in which they give addresses. */
-    List<PoolUse> pools();
-
-    /** Returns the use of an address; empty if it is never given, since it is in no pool or is a network's own. */
-    Optional<AddressUse> address(Address address);
+    /** Returns the usage of each address pool, in allocation order. */
+    List<PoolUsage> pools();
 
     /**
-     * Returns a part of the addresses that are in use or came back, in their order; those that were never given are
-     * left out.
-     *
-     * @param after the address after which to begin; null to begin with the first
+     * Returns the status of an address, or empty if it cannot be allocated because it is outside every pool or is a
+     * network or broadcast address.
      */
-    List<AddressUse> addresses(@Nullable Address after, int limit);
+    Optional<AddressStatus> address(Address address);
 
     /**
-     * Whether this node was a manager and never will be one again; known of the newest {@link Limits#REMOVED_MANAGERS}.
+     * Returns a page of the leased, reserved, held and released addresses in ascending order. Addresses that were never
+     * used are omitted.
+     *
+     * @param after the exclusive lower bound; null for the first page
+     * @param limit the maximum number of results
+     */
+    List<AddressStatus> addresses(@Nullable Address after, int limit);
+
+    /**
+     * Returns whether the node is a removed manager, which can never be a manager again. Only the last
+     * {@link Limits#MAX_REMOVED_MANAGERS} are tracked.
      */
     boolean isRemovedManager(NodeId id);
 
     /**
-     * Returns the newest removed nodes, oldest first: {@link Limits#REMOVED_NODES} of {@link Limits#REMOVED_NODES_FOR}.
+     * Returns the tombstones of recently removed nodes, oldest first. At most {@link Limits#MAX_TOMBSTONES} are
+     * retained, each for {@link Limits#TOMBSTONE_RETENTION}.
      */
     List<RemovedNode> removedNodes();
 
     Optional<RemovedNode> removedNode(NodeId id);
 
-    /** Returns all tokens in the order of their ids. */
+    /** Returns all join tokens, ordered by ID. */
     Collection<Token> tokens();
 
     Optional<Token> token(TokenId id);
 
-    /** Returns a public key of the cluster by name: an X.509 SubjectPublicKeyInfo or certificate, DER. */
+    /**
+     * Returns the cluster public key with the given name, as a DER-encoded X.509 SubjectPublicKeyInfo or certificate.
+     */
     Optional<Bytes> publicKey(String name);
 
-    /** Returns a secret of the cluster by name: ciphertext, of use only to a manager that has the sealing key. */
+    /**
+     * Returns the encrypted cluster secret with the given name. Only a manager that holds the sealing key can decrypt
+     * it.
+     */
     Optional<Bytes> sealedSecret(String name);
 
-    /** Returns all sealed secrets by name. */
+    /** Returns all sealed secrets, keyed by name. */
     SortedMap<String, Bytes> sealedSecrets();
 
-    /** Returns which key the secrets are sealed under. */
-    Sealing sealing();
+    /** Returns the state of the sealing key, which encrypts the cluster's secrets. */
+    SealingKeyState sealingKeyState();
 
-    /** Returns the generations of a signing key. */
-    SigningKeys signing(SigningKey key);
+    /** Returns the current generations of a signing key. */
+    SigningKeyGenerations signingKeyGenerations(SigningKeyType key);
 
     Optional<Operator> operator(OperatorId id);
 
-    /** Returns all operators in the order of their ids. */
+    /** Returns all operators, ordered by ID. */
     Collection<Operator> operators();
 
     /**
-     * Returns the newest entries of the audit chain, oldest first, at most {@link Limits#AUDIT_ENTRIES}: what people
-     * and programs decided, and who joined.
+     * Returns the last {@link Limits#MAX_AUDIT_ENTRIES} entries of the audit log, oldest first. This log covers
+     * administrative commands and joins.
      */
     List<AuditEntry> audit();
 
     /**
-     * Returns the newest entries on what nodes did to themselves and the fabric did by itself, oldest first, at most
-     * {@link Limits#ROUTINE_ENTRIES}: a chain of its own, so that no node pushes decisions out by changing often.
+     * Returns the last {@link Limits#MAX_ROUTINE_AUDIT_ENTRIES} entries of the routine audit log, oldest first. This
+     * log covers nodes' updates of themselves and automatic commands. It is a separate hash chain so that a frequently
+     * changing node cannot evict administrative entries.
      */
-    List<AuditEntry> routine();
+    List<AuditEntry> routineAudit();
 
     /**
-     * Returns the SHA-256 of the whole state. Equal on every manager at the same revision. Costs as much as a snapshot.
+     * Returns the SHA-256 of the entire state, which is equal on every manager at the same revision. This is as
+     * expensive as taking a snapshot.
      */
     Bytes digest();
 }

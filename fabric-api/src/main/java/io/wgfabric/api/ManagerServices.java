@@ -4,13 +4,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses at which others reach a manager, and what it can do.
+ * The service addresses and capabilities that a manager advertises.
  *
- * @param api {@code HOST:PORT} of its REST interface
- * @param replication {@code HOST:PORT} of the replication between managers
- * @param level the highest cluster level that its software knows; null, as first written, for 1
- * @param key its public key for what is meant for it alone: a point of P-256, uncompressed (SEC 1 section 2.3.3); null
- *     from a manager that has none
+ * @param api the {@code HOST:PORT} of its REST API
+ * @param replication the {@code HOST:PORT} for Raft replication
+ * @param level the highest feature level that its software supports; null for 1
+ * @param key the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
+ *     section 2.3.3); null if it has none
  */
 public record ManagerServices(
         String api,
@@ -22,17 +22,14 @@ public record ManagerServices(
 
     private static final int MAX_LENGTH = 260;
 
-    /**
-     * The form of {@code HOST:PORT}, with names as they may stand in a URI's authority (RFC 3986 section 3.2.2), and no
-     * others.
-     */
-    private static final Pattern FORM = Pattern.compile(
+    /** Matches {@code HOST:PORT}, allowing only hosts that are valid in a URI (RFC 3986 section 3.2.2). */
+    private static final Pattern HOST_PORT_PATTERN = Pattern.compile(
             "([A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*|\\[[0-9A-Fa-f:.]+])"
                     + ":[0-9]{1,5}");
 
     public ManagerServices {
-        check(api);
-        check(replication);
+        checkHostPort(api);
+        checkHostPort(replication);
         if (level != null && level < 1) {
             throw new IllegalArgumentException("a level is at least 1");
         }
@@ -41,18 +38,18 @@ public record ManagerServices(
         }
     }
 
-    /** Creates the services of software that knows level 1 alone. */
+    /** Creates the services of a manager that supports only feature level 1. */
     public ManagerServices(String api, String replication) {
         this(api, replication, null, null);
     }
 
-    /** Returns the highest cluster level that its software knows. */
-    public int supports() {
+    /** Returns the highest feature level that the manager's software supports. */
+    public int maxFeatureLevel() {
         return level == null ? 1 : level;
     }
 
-    private static void check(String text) {
-        if (text.length() > MAX_LENGTH || !FORM.matcher(text).matches()) {
+    private static void checkHostPort(String text) {
+        if (text.length() > MAX_LENGTH || !HOST_PORT_PATTERN.matcher(text).matches()) {
             throw new IllegalArgumentException("a manager's address is HOST:PORT, with a DNS name or an IP address");
         }
     }

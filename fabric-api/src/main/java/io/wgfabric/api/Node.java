@@ -6,25 +6,29 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** A member of the fabric as the replicated state has it; whether it is online is not decided here. */
+/**
+ * A manager, peer or device as recorded in the replicated state. Presence (online or offline) is not part of this
+ * record.
+ */
 public record Node(
         NodeId id,
         NodeName name,
         SortedSet<String> tags,
-        Origin origin,
-        Standing standing,
-        Keying keying,
-        Reach reach) {
+        Enrollment enrollment,
+        Status status,
+        KeyState keyState,
+        Connectivity connectivity) {
 
     /**
-     * The facts that its join has decided for good.
+     * The properties of a node that are fixed when it joins.
      *
-     * @param addresses its overlay addresses, one of each family that the cluster had a pool of
-     * @param token the token it joined with; null for the first manager
-     * @param grace how long it may be away if it is ephemeral; null for {@link Limits#EPHEMERAL_GRACE}
-     * @param ttl the time after its join at which a device is removed; null for never
+     * @param addresses the overlay addresses, one for each address family that had a pool at the time
+     * @param token the join token that was used; null if none was needed, as for the first manager
+     * @param grace how long an ephemeral node can be offline before it is removed; null for
+     *     {@link Limits#DEFAULT_EPHEMERAL_GRACE}
+     * @param ttl how long after joining a device is removed; null for no expiry
      */
-    public record Origin(
+    public record Enrollment(
             Role role,
             List<Address> addresses,
             @Nullable TokenId token,
@@ -32,8 +36,8 @@ public record Node(
             boolean ephemeral,
             @Nullable Duration grace,
             @Nullable Duration ttl) {
-        /** Makes the origin of a node that does not expire. */
-        public Origin(
+        /** Creates the enrollment of a node that does not expire. */
+        public Enrollment(
                 Role role,
                 List<Address> addresses,
                 @Nullable TokenId token,
@@ -45,13 +49,13 @@ public record Node(
     }
 
     /**
-     * Its state, and how it came there.
+     * The lifecycle state of a node and the details of its last transition.
      *
-     * @param cause the reason, for people
-     * @param until the time when its quarantine ends by itself; null for never
-     * @param by the actor that put it there; null if that was before the state kept it
+     * @param cause the human-readable reason for the transition
+     * @param until when the quarantine expires; null for no expiry
+     * @param by the actor that caused the transition; null if it predates the recording of actors
      */
-    public record Standing(
+    public record Status(
             State state,
             Instant since,
             String cause,
@@ -59,183 +63,201 @@ public record Node(
             @Nullable Actor by) {}
 
     /**
-     * Its WireGuard keys.
+     * The WireGuard public keys of a node and their rotation status.
      *
-     * @param since the time when the others heard of them; null if it has had them since it joined
-     * @param rotation the rotation that is under way
+     * @param since when the keys were published; null if they are unchanged since the node joined
+     * @param rotation the rotation in progress, or null
      */
-    public record Keying(
+    public record KeyState(
             NodeKeys keys,
             @Nullable Instant since,
-            @Nullable Rotation rotation) {}
+            @Nullable KeyRotation rotation) {}
 
     /**
-     * The places at which it is reached, and those which are reached through it.
+     * The endpoints at which a node is reachable and the traffic that it forwards.
      *
-     * @param services null for a peer
-     * @param routing null for {@link Routing#NONE}
+     * @param services the manager's service addresses; null for other nodes
+     * @param routing the forwarding configuration; null for {@link NodeRouting#NONE}
      */
-    public record Reach(
+    public record Connectivity(
             NodeEndpoints endpoints,
             @Nullable ManagerServices services,
-            @Nullable Routing routing) {}
+            @Nullable NodeRouting routing) {}
 
     public enum State {
         ACTIVE,
-        /** The node has joined and waits for an operator's approval: it is in nobody's configuration, and gets none. */
+        /** The node has joined and awaits an operator's approval. It is in no netmap and receives none. */
         PENDING,
-        /** The node's key is on no other node's interface. */
+        /** The node is removed from every other node's WireGuard configuration. */
         QUARANTINED
     }
 
     public boolean isActive() {
-        return standing.state == State.ACTIVE;
+        return status.state == State.ACTIVE;
     }
 
     public boolean isManager() {
-        return origin.role == Role.MGMT;
+        return enrollment.role == Role.MGMT;
     }
 
     public boolean isDevice() {
-        return origin.role == Role.DEVICE;
+        return enrollment.role == Role.DEVICE;
     }
 
-    /** Whether devices connect to it. Only a hub can be a gateway, since it forwards for them. */
+    /**
+     * Returns whether devices connect through this node. Only a hub can be a gateway, because a gateway forwards their
+     * traffic.
+     */
     public boolean isGateway() {
-        return id.equals(routes().gateway()) && isHub();
+        return id.equals(routing().gateway()) && isHub();
     }
 
-    /** Returns the time at which it is removed; null for never. */
+    /** Returns when this node will be removed, or null if it does not expire. */
     public @Nullable Instant expires() {
-        return origin.ttl == null ? null : origin.joined.plus(origin.ttl);
+        return enrollment.ttl == null ? null : enrollment.joined.plus(enrollment.ttl);
     }
 
     public boolean isPending() {
-        return standing.state == State.PENDING;
+        return status.state == State.PENDING;
     }
 
     public boolean isQuarantined() {
-        return standing.state == State.QUARANTINED;
+        return status.state == State.QUARANTINED;
     }
 
-    /** Returns how long it may be away before it is removed, if it is ephemeral. */
-    public Duration graceOrDefault() {
-        return origin.grace == null ? Limits.EPHEMERAL_GRACE : origin.grace;
+    /** Returns how long this node can be offline before it is removed. Applies only to ephemeral nodes. */
+    public Duration gracePeriod() {
+        return enrollment.grace == null ? Limits.DEFAULT_EPHEMERAL_GRACE : enrollment.grace;
     }
 
-    /** Returns what it does for the packets of others. */
-    public Routing routes() {
-        return reach.routing == null ? Routing.NONE : reach.routing;
+    /** Returns this node's forwarding configuration, or {@link NodeRouting#NONE} if it has none. */
+    public NodeRouting routing() {
+        return connectivity.routing == null ? NodeRouting.NONE : connectivity.routing;
     }
 
     /**
-     * Whether it forwards between others: it was told so, or is a manager that was told nothing; others must reach it.
+     * Returns whether this node forwards traffic between other nodes. A hub must have an endpoint address and be
+     * configured as a hub, which is the default for managers.
      */
     public boolean isHub() {
-        Boolean told = routes().hub();
-        return !reach.endpoints.addresses().isEmpty() && (told == null ? isManager() : told);
+        Boolean configured = routing().hub();
+        return !connectivity.endpoints.addresses().isEmpty() && (configured == null ? isManager() : configured);
     }
 
-    /** Whether others need it for more than its own packets: as a manager, a hub, or the way to a network behind it. */
+    /** Returns whether this node is a manager, a hub or a subnet router, and therefore serves other nodes. */
     public boolean isRouter() {
-        return isManager() || isHub() || !routes().approved().isEmpty();
+        return isManager() || isHub() || !routing().approved().isEmpty();
     }
 
-    /** Returns the time from which the age of its keys is counted. */
-    public Instant keysFrom() {
-        return keying.since == null ? origin.joined : keying.since;
+    /** Returns the time from which the age of this node's keys is measured. */
+    public Instant keysValidSince() {
+        return keyState.since == null ? enrollment.joined : keyState.since;
     }
 
     public Role role() {
-        return origin.role;
+        return enrollment.role;
     }
 
     public List<Address> addresses() {
-        return origin.addresses;
+        return enrollment.addresses;
     }
 
     public @Nullable TokenId token() {
-        return origin.token;
+        return enrollment.token;
     }
 
     public Instant joined() {
-        return origin.joined;
+        return enrollment.joined;
     }
 
     public boolean ephemeral() {
-        return origin.ephemeral;
+        return enrollment.ephemeral;
     }
 
     public State state() {
-        return standing.state;
+        return status.state;
     }
 
     public NodeKeys keys() {
-        return keying.keys;
+        return keyState.keys;
     }
 
-    public @Nullable Rotation rotation() {
-        return keying.rotation;
+    public @Nullable KeyRotation rotation() {
+        return keyState.rotation;
     }
 
     public NodeEndpoints endpoints() {
-        return reach.endpoints;
+        return connectivity.endpoints;
     }
 
     public @Nullable ManagerServices services() {
-        return reach.services;
-    }
-
-    /** @param until the time when the state ends by itself; null if it does not */
-    public Node withState(State state, Instant at, String cause, @Nullable Instant until, Actor by) {
-        return new Node(id, name, tags, origin, new Standing(state, at, cause, until, by), keying, reach);
-    }
-
-    public Node withName(NodeName newName) {
-        return new Node(id, newName, tags, origin, standing, keying, reach);
-    }
-
-    public Node withTags(SortedSet<String> newTags) {
-        return new Node(id, name, newTags, origin, standing, keying, reach);
-    }
-
-    public Node withRotation(@Nullable Rotation rotation) {
-        return new Node(id, name, tags, origin, standing, new Keying(keys(), keying.since, rotation), reach);
-    }
-
-    public Node withKeys(NodeKeys keys, @Nullable Instant at) {
-        return new Node(id, name, tags, origin, standing, new Keying(keys, at, rotation()), reach);
-    }
-
-    public Node withReach(NodeEndpoints endpoints, @Nullable ManagerServices services) {
-        return new Node(id, name, tags, origin, standing, keying, new Reach(endpoints, services, reach.routing));
-    }
-
-    public Node withRouting(Routing routing) {
-        return new Node(id, name, tags, origin, standing, keying, new Reach(endpoints(), services(), routing));
+        return connectivity.services;
     }
 
     /**
-     * Returns the node with its times set right: what began later than this time begins then, and lasts as long as it
-     * was to last.
+     * Returns a copy with the given lifecycle state.
+     *
+     * @param until when the state expires; null for no expiry
      */
-    public Node begunBy(Instant now) {
-        Instant until = standing.until == null ? null : now.plus(Duration.between(standing.since, standing.until));
-        Rotation turn = rotation();
+    public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
+        return new Node(id, name, tags, enrollment, new Status(state, since, cause, until, by), keyState, connectivity);
+    }
+
+    public Node withName(NodeName newName) {
+        return new Node(id, newName, tags, enrollment, status, keyState, connectivity);
+    }
+
+    public Node withTags(SortedSet<String> newTags) {
+        return new Node(id, name, newTags, enrollment, status, keyState, connectivity);
+    }
+
+    public Node withRotation(@Nullable KeyRotation rotation) {
+        return new Node(
+                id, name, tags, enrollment, status, new KeyState(keys(), keyState.since, rotation), connectivity);
+    }
+
+    public Node withKeys(NodeKeys keys, @Nullable Instant since) {
+        return new Node(id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity);
+    }
+
+    public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerServices services) {
+        return new Node(
+                id,
+                name,
+                tags,
+                enrollment,
+                status,
+                keyState,
+                new Connectivity(endpoints, services, connectivity.routing));
+    }
+
+    public Node withRouting(NodeRouting routing) {
+        return new Node(
+                id, name, tags, enrollment, status, keyState, new Connectivity(endpoints(), services(), routing));
+    }
+
+    /**
+     * Returns a copy in which timestamps later than {@code now} are moved back to {@code now}. A quarantine keeps its
+     * duration.
+     */
+    public Node clampTimesTo(Instant now) {
+        Instant until = status.until == null ? null : now.plus(Duration.between(status.since, status.until));
+        KeyRotation currentRotation = rotation();
         return new Node(
                 id,
                 name,
                 tags,
                 joined().isAfter(now)
-                        ? new Origin(role(), addresses(), token(), now, ephemeral(), origin.grace, origin.ttl)
-                        : origin,
-                standing.since.isAfter(now) ? new Standing(state(), now, standing.cause, until, standing.by) : standing,
-                new Keying(
+                        ? new Enrollment(
+                                role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
+                        : enrollment,
+                status.since.isAfter(now) ? new Status(state(), now, status.cause, until, status.by) : status,
+                new KeyState(
                         keys(),
-                        keying.since != null && keying.since.isAfter(now) ? now : keying.since,
-                        turn != null && turn.began().isAfter(now)
-                                ? new Rotation(turn.phase(), now, turn.since())
-                                : turn),
-                reach);
+                        keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since,
+                        currentRotation != null && currentRotation.began().isAfter(now)
+                                ? new KeyRotation(currentRotation.phase(), now, currentRotation.since())
+                                : currentRotation),
+                connectivity);
     }
 }

@@ -5,38 +5,41 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints at which a node's WireGuard can be reached: its addresses, best first, and the UDP port of each plane.
+ * The addresses and UDP ports at which a node's WireGuard interfaces are reachable. Immutable.
  *
- * @param addresses its addresses, at most {@link Limits#ENDPOINTS}; empty for a node that can only reach out
- * @param reflexive how others see the main plane of a node behind a NAT; null, as first written, for a node that is
- *     reached at its addresses
+ * @param addresses at most {@link Limits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can only
+ *     connect outbound
+ * @param mainPort the listen port of the main interface, 1 to 65535
+ * @param sparePort the listen port of the spare interface, which must differ from the main port
+ * @param reflexive the endpoint of the main interface as seen from outside a NAT; null if the node is reachable at its
+ *     own addresses
  */
 public record NodeEndpoints(
         List<Address> addresses,
         int mainPort,
         int sparePort,
-        @Nullable Reflexive reflexive) {
+        @Nullable ReflexiveCandidate reflexive) {
 
     /**
-     * A server-reflexive candidate (RFC 8445 section 5.1.1): what a NAT makes of a node's address and port.
+     * A server-reflexive candidate (RFC 8445 section 5.1.1): the external address and port to which a NAT maps a node.
      *
-     * @param endpoint the endpoint that a manager's WireGuard sees
-     * @param independent whether every destination sees the same endpoint, which is "endpoint-independent mapping" (RFC
-     *     4787 section 4.1), as far as the node could ask; if not, what one destination sees tells another one nothing
+     * @param endpoint the endpoint that a manager's WireGuard interface observes
+     * @param independent whether the NAT appears to use endpoint-independent mapping (RFC 4787 section 4.1); if not,
+     *     the endpoint that one destination observes is of no use to another
      */
-    public record Reflexive(Endpoint endpoint, boolean independent) {
-        public Reflexive {
+    public record ReflexiveCandidate(Endpoint endpoint, boolean independent) {
+        public ReflexiveCandidate {
             Objects.requireNonNull(endpoint);
         }
     }
 
-    /** The endpoints of a device: it offers no address, so the ports mean nothing. */
+    /** The endpoints of a device, which advertises no addresses. The ports are placeholders. */
     public static final NodeEndpoints NONE = new NodeEndpoints(List.of(), 51_820, 51_821);
 
     public NodeEndpoints {
         addresses = List.copyOf(addresses);
-        if (addresses.size() > Limits.ENDPOINTS) {
-            throw new IllegalArgumentException("a node offers at most " + Limits.ENDPOINTS + " endpoints");
+        if (addresses.size() > Limits.MAX_ENDPOINTS) {
+            throw new IllegalArgumentException("a node offers at most " + Limits.MAX_ENDPOINTS + " endpoints");
         }
         if (mainPort == sparePort) {
             throw new IllegalArgumentException("the ports of the two planes must differ");
@@ -45,21 +48,18 @@ public record NodeEndpoints(
         checkPort(sparePort);
     }
 
-    /** Creates the endpoints of a node that is reached at its addresses, if at all. */
+    /** Creates endpoints without a reflexive candidate. */
     public NodeEndpoints(List<Address> addresses, int mainPort, int sparePort) {
         this(addresses, mainPort, sparePort, null);
     }
 
-    /**
-     * Returns the cluster level from which these endpoints may be used: below it, a manager may be one that cannot read
-     * them.
-     */
-    public int requiredLevel() {
+    /** Returns the minimum feature level at which every manager can read these endpoints. */
+    public int requiredFeatureLevel() {
         return reflexive == null ? 1 : 2;
     }
 
-    public int portOn(Plane plane) {
-        return plane == Plane.MAIN ? mainPort : sparePort;
+    public int port(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? mainPort : sparePort;
     }
 
     private static void checkPort(int port) {

@@ -1,28 +1,32 @@
 package io.wgfabric.api;
 
 /**
- * A node's id, never used again once its node is removed: {@code n-} and 13 characters of base32hex (RFC 4648 section
- * 7), 64 random or derived bits.
+ * The unique ID of a node: {@code n-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64 random or
+ * derived bits. The ID of a removed node is never reused.
  */
 public record NodeId(String text) implements Comparable<NodeId> {
 
     public NodeId {
-        Ids.check("n-", text, "a node id");
+        IdFormat.check("n-", text, "a node id");
     }
 
-    /** @throws IllegalArgumentException if it does not have the form of a node id */
+    /**
+     * Parses a node ID such as {@code n-0123456789abc}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid node ID
+     */
     public static NodeId parse(String text) {
         return new NodeId(text);
     }
 
-    /** Whether {@link #parse} takes it. */
+    /** Returns whether the text is a valid node ID. */
     public static boolean isValid(String text) {
-        return Ids.isValid("n-", text);
+        return IdFormat.isValid("n-", text);
     }
 
-    /** Returns the id for 64 bits. */
+    /** Returns the ID that encodes the given 64 bits. */
     public static NodeId of(long bits) {
-        return new NodeId(Ids.format("n-", bits));
+        return new NodeId(IdFormat.format("n-", bits));
     }
 
     @Override

@@ -4,11 +4,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's public keys, one for each plane. Those of an agent differ; a device has its one key in both places.
+ * The WireGuard public keys of a node, one per interface slot. An agent's two keys differ; a device has the same key in
+ * both slots.
  *
- * @param mainGeneration the generation of pre-shared keys for pairs on the main plane, see {@link PresharedKeys};
- *     absent for none
- * @param spareGeneration the generation of pre-shared keys for pairs on the spare plane; absent for none
+ * @param mainGeneration the PSK generation of the main key (see {@link PresharedKeyState}); null for no PSK
+ * @param spareGeneration the PSK generation of the spare key; null for no PSK
  */
 public record NodeKeys(
         PublicKey main,
@@ -25,13 +25,17 @@ public record NodeKeys(
         }
     }
 
-    /** Creates the keys of a node whose pairs have no pre-shared keys. */
+    /** Creates keys without a PSK generation. */
     public NodeKeys(PublicKey main, PublicKey spare) {
         this(main, spare, null, null);
     }
 
-    /** @throws IllegalArgumentException if these cannot be the keys of an agent in this role */
-    public void requireOfAgent(Role role) {
+    /**
+     * Checks that an agent with the given role can use these keys.
+     *
+     * @throws IllegalArgumentException if the role is {@link Role#DEVICE} or the two keys are equal
+     */
+    public void requireValidForAgent(Role role) {
         if (role == Role.DEVICE) {
             throw new IllegalArgumentException(
                     "a device has no agent: open the link of its token, or use 'fabric device add'");
@@ -41,30 +45,34 @@ public record NodeKeys(
         }
     }
 
-    public PublicKey on(Plane plane) {
-        return plane == Plane.MAIN ? main : spare;
+    public PublicKey key(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? main : spare;
     }
 
-    /** Returns the generation of the pre-shared keys on a plane; 0 for none. */
-    public int generation(Plane plane) {
-        Integer generation = plane == Plane.MAIN ? mainGeneration : spareGeneration;
+    /** Returns the PSK generation of the key in the given slot, or 0 for no PSK. */
+    public int generation(InterfaceSlot slot) {
+        Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
         return generation == null ? 0 : generation;
     }
 
-    /** @param generation the generation that its pairs on this plane have from now on; 0 for none */
-    public NodeKeys with(Plane plane, PublicKey key, int generation) {
-        Integer told = told(generation);
-        return plane == Plane.MAIN
-                ? new NodeKeys(key, spare, told, spareGeneration)
-                : new NodeKeys(main, key, mainGeneration, told);
+    /**
+     * Returns a copy with a new key in the given slot.
+     *
+     * @param generation the PSK generation of the new key; 0 for no PSK
+     */
+    public NodeKeys withKey(InterfaceSlot slot, PublicKey key, int generation) {
+        Integer storedGeneration = nullIfZero(generation);
+        return slot == InterfaceSlot.MAIN
+                ? new NodeKeys(key, spare, storedGeneration, spareGeneration)
+                : new NodeKeys(main, key, mainGeneration, storedGeneration);
     }
 
-    /** Returns these keys, both of this generation; 0 for none. */
-    public NodeKeys of(int generation) {
-        return new NodeKeys(main, spare, told(generation), told(generation));
+    /** Returns a copy in which both keys have the given PSK generation, or no PSK if it is 0. */
+    public NodeKeys withGeneration(int generation) {
+        return new NodeKeys(main, spare, nullIfZero(generation), nullIfZero(generation));
     }
 
-    private static @Nullable Integer told(int generation) {
+    private static @Nullable Integer nullIfZero(int generation) {
         return generation == 0 ? null : generation;
     }
 }

@@ -4,28 +4,29 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * An operator is a person or program with a credential of its own.
+ * An API credential for a person or program, with a name and an access level.
  *
- * @param secretHash SHA-256 of the credential's secret part; the secret itself is kept nowhere
+ * @param name the unique name, 1 to {@link Limits#MAX_TAG_LENGTH} characters
+ * @param secretHash the SHA-256 of the credential's secret; the secret itself is never stored
  */
-public record Operator(OperatorId id, String name, Access access, Bytes secretHash) {
+public record Operator(OperatorId id, String name, AccessLevel access, Bytes secretHash) {
 
     public Operator {
         Objects.requireNonNull(id);
         Objects.requireNonNull(access);
-        if (secretHash.length() != 32 || name.isEmpty() || name.length() > Limits.TAG_LENGTH) {
+        if (secretHash.length() != 32 || name.isEmpty() || name.length() > Limits.MAX_TAG_LENGTH) {
             throw new IllegalArgumentException("an operator has a name and a hash of 32 bytes");
         }
     }
 
-    /** The access of an operator; each one includes those before it. */
-    public enum Access {
+    /** The access level (role) of an operator or user. Each level includes the permissions of those before it. */
+    public enum AccessLevel {
         VIEWER,
         OPERATOR,
         ADMIN;
 
-        public static Access parse(String text) {
-            for (Access access : values()) {
+        public static AccessLevel parse(String text) {
+            for (AccessLevel access : values()) {
                 if (access.text().equals(text)) {
                     return access;
                 }

@@ -1,25 +1,32 @@
 package io.wgfabric.api;
 
-/** An operator's id: {@code o-} and 13 characters of base32hex (RFC 4648 section 7), 64 random or derived bits. */
+/**
+ * The unique ID of an operator: {@code o-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64
+ * random or derived bits.
+ */
 public record OperatorId(String text) implements Comparable<OperatorId> {
 
     public OperatorId {
-        Ids.check("o-", text, "an operator id");
+        IdFormat.check("o-", text, "an operator id");
     }
 
-    /** @throws IllegalArgumentException if it does not have the form of an operator id */
+    /**
+     * Parses an operator ID such as {@code o-0123456789abc}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid operator ID
+     */
     public static OperatorId parse(String text) {
         return new OperatorId(text);
     }
 
-    /** Whether {@link #parse} takes it. */
+    /** Returns whether the text is a valid operator ID. */
     public static boolean isValid(String text) {
-        return Ids.isValid("o-", text);
+        return IdFormat.isValid("o-", text);
     }
 
-    /** Returns the id for 64 bits. */
+    /** Returns the ID that encodes the given 64 bits. */
     public static OperatorId of(long bits) {
-        return new OperatorId(Ids.format("o-", bits));
+        return new OperatorId(IdFormat.format("o-", bits));
     }
 
     @Override

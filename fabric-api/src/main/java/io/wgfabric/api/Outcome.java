@@ -2,17 +2,20 @@ package io.wgfabric.api;
 
 import java.util.List;
 
-/** The decision on a command. */
+/** The result of a command: accepted with events, or rejected with a reason. */
 public sealed interface Outcome {
 
-    /** Returns the revision at which it was decided. */
+    /** Returns the revision at which the command was accepted or rejected. */
     Revision revision();
 
-    /** @return this, if it was accepted
-     * @throws RejectedException if it was refused */
+    /**
+     * Returns this outcome if the command was accepted.
+     *
+     * @throws RejectedException if the command was rejected
+     */
     Accepted orThrow();
 
-    /** The command took effect, as a whole. */
+    /** The outcome of a command that took effect in full. */
     record Accepted(Revision revision, List<Event> events) implements Outcome {
         public Accepted {
             events = List.copyOf(events);
@@ -24,7 +27,7 @@ public sealed interface Outcome {
         }
     }
 
-    /** The command changed nothing. */
+    /** The outcome of a command that was rejected and had no effect. */
     record Rejected(Revision revision, Rejection rejection) implements Outcome {
         @Override
         public Accepted orThrow() {

@@ -4,12 +4,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An access policy that is or was in force.
+ * One version in the history of the access policy.
  *
- * @param number counted from 1
- * @param since the state's time when it was set
+ * @param number the version number, starting at 1
+ * @param since the state's time when this version was set
  * @param by the actor that set it
- * @param policy null for none: every node reached every other from then on
+ * @param policy the policy; null if this version allows all traffic between nodes
  */
 public record PolicyVersion(
         int number, Instant since, Actor by, @Nullable AccessPolicy policy) {}

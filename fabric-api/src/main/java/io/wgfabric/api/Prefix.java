@@ -6,9 +6,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/** A range of addresses in CIDR form (RFC 4632 section 3.1), host bits zero. Immutable. */
+/**
+ * An IP network in CIDR notation (RFC 4632 section 3.1), with all host bits zero. Immutable. Ordered by address, then
+ * by length.
+ */
 public record Prefix(Address address, int length) implements Comparable<Prefix> {
-    private static final String FORM = "a prefix is written as 10.0.0.0/16 or fd00::/64";
+    private static final String INVALID_FORMAT = "a prefix is written as 10.0.0.0/16 or fd00::/64";
 
     public Prefix {
         if (length < 0 || length > address.bits()) {
@@ -19,7 +22,11 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         }
     }
 
-    /** Returns the prefix of this length that contains the address; host bits are cleared. */
+    /**
+     * Returns the prefix of the given length that contains the address, clearing any host bits.
+     *
+     * @throws IllegalArgumentException if the length is out of range for the address family
+     */
     public static Prefix of(Address address, int length) {
         if (length < 0 || length > address.bits()) {
             throw new IllegalArgumentException("a prefix of " + address + " cannot have " + length + " bits");
@@ -27,17 +34,21 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return new Prefix(address.masked(length), length);
     }
 
-    /** @throws IllegalArgumentException if it is not {@code ADDRESS/LENGTH}, or has host bits set */
+    /**
+     * Parses a prefix in {@code ADDRESS/LENGTH} form.
+     *
+     * @throws IllegalArgumentException if the text is malformed or has host bits set
+     */
     public static Prefix parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0 || text.length() - slash > 4) {
-            throw new IllegalArgumentException(FORM);
+            throw new IllegalArgumentException(INVALID_FORMAT);
         }
         int length;
         try {
             length = Integer.parseInt(text.substring(slash + 1));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(FORM, e);
+            throw new IllegalArgumentException(INVALID_FORMAT, e);
         }
         return new Prefix(Address.parse(text.substring(0, slash)), length);
     }
@@ -50,16 +61,16 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return other.isV4() == isV4() && other.masked(length).equals(address);
     }
 
-    /** Whether another prefix lies completely in this one. */
+    /** Returns whether the other prefix lies entirely within this one. */
     public boolean contains(Prefix other) {
         return length <= other.length && contains(other.address);
     }
 
-    /** Returns the prefixes that lie in no other one of them, in their order. */
+    /** Returns, in sorted order, the distinct prefixes that are not contained in another of the given prefixes. */
     public static List<Prefix> outermost(Collection<Prefix> prefixes) {
         List<Prefix> outermost = new ArrayList<>();
         for (Prefix prefix : new TreeSet<>(prefixes)) {
-            // In this order a network is followed by all networks that lie in it.
+            // In sorted order, a prefix is directly followed by all prefixes that it contains.
             if (outermost.isEmpty() || !outermost.get(outermost.size() - 1).contains(prefix)) {
                 outermost.add(prefix);
             }
@@ -71,30 +82,42 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return contains(other.address) || other.contains(address);
     }
 
-    /** Returns the number of addresses that it holds. */
+    /** Returns the number of addresses in this prefix. */
     public BigInteger size() {
         return BigInteger.ONE.shiftLeft(address.bits() - length);
     }
 
-    /** Returns the n-th address of it, from zero. */
-    public Address at(BigInteger n) {
-        if (n.signum() < 0 || n.compareTo(size()) >= 0) {
-            throw new IllegalArgumentException(this + " has no address number " + n);
+    /**
+     * Returns the address at the given zero-based index.
+     *
+     * @throws IllegalArgumentException if the index is out of range
+     */
+    public Address at(BigInteger index) {
+        if (index.signum() < 0 || index.compareTo(size()) >= 0) {
+            throw new IllegalArgumentException(this + " has no address number " + index);
         }
-        return Address.of(address.value().add(n), address.bits() / 8);
+        return Address.of(address.value().add(index), address.bits() / 8);
     }
 
-    /** Returns the n-th address of it, from zero. */
-    public Address at(long n) {
-        return at(BigInteger.valueOf(n));
+    /**
+     * Returns the address at the given zero-based index.
+     *
+     * @throws IllegalArgumentException if the index is out of range
+     */
+    public Address at(long index) {
+        return at(BigInteger.valueOf(index));
     }
 
-    /** Returns the position of the address in this prefix, from zero. */
-    public BigInteger indexOf(Address inside) {
-        if (!contains(inside)) {
-            throw new IllegalArgumentException(inside + " is not in " + this);
+    /**
+     * Returns the zero-based index of an address in this prefix.
+     *
+     * @throws IllegalArgumentException if this prefix does not contain the address
+     */
+    public BigInteger indexOf(Address member) {
+        if (!contains(member)) {
+            throw new IllegalArgumentException(member + " is not in " + this);
         }
-        return inside.value().subtract(address.value());
+        return member.value().subtract(address.value());
     }
 
     @Override

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.Base64;
 
 /**
- * A WireGuard public key: a Curve25519 point of 32 bytes (RFC 7748 section 5), written in Base64 with 44 characters as
- * {@code wg} writes it. Immutable.
+ * A WireGuard public key: a 32-byte Curve25519 point (RFC 7748 section 5). Its text form is 44 characters of Base64, as
+ * printed by {@code wg}. Immutable.
  */
 public final class PublicKey implements Comparable<PublicKey> {
     /** The length of a key, in bytes. */
@@ -19,7 +19,11 @@ public final class PublicKey implements Comparable<PublicKey> {
         this.bytes = bytes;
     }
 
-    /** @throws IllegalArgumentException if it is not 32 bytes, or all of them are zero */
+    /**
+     * Returns the key with the given bytes, which are copied.
+     *
+     * @throws IllegalArgumentException if there are not exactly 32 bytes, or all are zero
+     */
     public static PublicKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
             throw new IllegalArgumentException("a public key has 32 bytes, not " + bytes.length);
@@ -30,7 +34,11 @@ public final class PublicKey implements Comparable<PublicKey> {
         return new PublicKey(bytes.clone());
     }
 
-    /** @throws IllegalArgumentException if it is not the Base64 form of 32 bytes */
+    /**
+     * Parses a Base64-encoded key.
+     *
+     * @throws IllegalArgumentException if the text is not the canonical Base64 encoding of a valid key
+     */
     public static PublicKey parse(String text) {
         if (text.length() != TEXT_LENGTH) {
             throw new IllegalArgumentException("a public key is written in 44 characters of Base64");

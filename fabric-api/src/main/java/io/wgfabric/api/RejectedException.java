@@ -1,6 +1,8 @@
 package io.wgfabric.api;
 
-/** A rejection as an exception, for callers of {@link Outcome#orThrow}. A repeat is refused again. */
+/**
+ * Thrown by {@link Outcome#orThrow} when a command was rejected. A retry with the same request ID is rejected again.
+ */
 public final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -1,14 +1,14 @@
 package io.wgfabric.api;
 
 /**
- * A rejection says why a command was refused: a value, never an exception. Nothing was changed but the audit chain.
+ * The reason for which a command was rejected. A rejected command changes nothing except the audit log.
  *
- * @param reason the rule that refused it
- * @param message one line for an operator: what is wrong and what to do
+ * @param reason the machine-readable reason
+ * @param message one line that describes the problem and how to fix it
  */
 public record Rejection(Reason reason, String message) {
 
-    /** The rules by which commands are refused. Their {@link #slug} is stable: clients decide by it. */
+    /** The machine-readable rejection reasons. Each {@link #slug} is stable, so clients can depend on it. */
     public enum Reason {
         NOT_BOOTSTRAPPED("not-bootstrapped", Category.UNAVAILABLE),
         ALREADY_BOOTSTRAPPED("already-bootstrapped", Category.CONFLICT),
@@ -33,16 +33,19 @@ public record Rejection(Reason reason, String message) {
         NODE_WRONG_STATE("node-wrong-state", Category.CONFLICT),
         LAST_MANAGER("last-manager", Category.CONFLICT),
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
-        /** A manager's software is too old for the command or the cluster: upgrade that manager. */
+        /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
-        /** The sealing key or the managers have changed since: ask again. */
+        /** The sealing key or the set of managers changed after the command was created. Retry with a new command. */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /** The address is neither reserved nor at rest. */
+        /** The address is neither reserved nor in cool-down. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
-        /** The keys have changed since, or a rotation is under way: look, then ask again. */
+        /**
+         * The signing keys changed after the command was created, or a rotation is in progress. Check the keys, then
+         * retry.
+         */
         SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),
         OPERATOR_UNKNOWN("operator-unknown", Category.NOT_FOUND),
-        /** The id or the name is another operator's. */
+        /** Another operator already has this ID or name. */
         OPERATOR_EXISTS("operator-exists", Category.CONFLICT),
         LAST_ADMIN("last-admin", Category.CONFLICT),
         NOT_ALLOWED("not-allowed", Category.DENIED),
@@ -65,18 +68,18 @@ public record Rejection(Reason reason, String message) {
         }
     }
 
-    /** The kinds of rejections, by what a caller can do about them. */
+    /** The classes of rejection, grouped by what the caller can do about them. */
     public enum Category {
-        /** The request itself is wrong: change it. */
+        /** The request is invalid and must be corrected. */
         INVALID,
-        /** The caller is not allowed to do this: get another credential. */
+        /** The caller lacks permission and needs a different credential. */
         DENIED,
         NOT_FOUND,
-        /** The command clashes with what is there: look, then decide. */
+        /** The command conflicts with the current state. Check the state before retrying. */
         CONFLICT,
-        /** A pool or a limit is used up: an operator must make room. */
+        /** A pool is exhausted or a limit is reached. An operator must free capacity. */
         EXHAUSTED,
-        /** The fabric cannot do it now: ask again later. */
+        /** The fabric is temporarily unable to process the command. Retry later. */
         UNAVAILABLE
     }
 }

@@ -4,11 +4,12 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * A node that was a member.
+ * The tombstone of a removed node.
  *
- * @param node the node as it was when it was removed; its name, keys and addresses may be another's by now
- * @param cause the reason why it was removed, for people
- * @param by the actor that removed it; the node itself if it left
+ * @param node the node as it was at removal; its name, keys and addresses may since have been reused
+ * @param removed the time of removal
+ * @param cause the human-readable reason for the removal
+ * @param by the actor that removed the node; the node itself if it left
  */
 public record RemovedNode(Node node, Instant removed, String cause, Actor by) {
     public RemovedNode {

@@ -3,14 +3,17 @@ package io.wgfabric.api;
 import java.util.regex.Pattern;
 
 /**
- * A request id names one intention of a caller. Two commands under one request id are one: the second gets the first
- * one's answer. It has 1 to 128 characters of {@code A–Z a–z 0–9 . _ : -}.
+ * The idempotency key of a command: 1 to 128 characters of {@code A-Z a-z 0-9 . _ : -}.
+ *
+ * <p>A retry by the same actor with the same ID returns the original outcome, for at least
+ * {@link Limits#OUTCOME_RETENTION}. Reusing the ID for a different command is rejected with
+ * {@link Rejection.Reason#REQUEST_ID_REUSED}.
  */
 public record RequestId(String text) implements Comparable<RequestId> {
-    private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._:-]{1,128}");
+    private static final Pattern PATTERN = Pattern.compile("[A-Za-z0-9._:-]{1,128}");
 
     public RequestId {
-        if (!FORM.matcher(text).matches()) {
+        if (!PATTERN.matcher(text).matches()) {
             throw new IllegalArgumentException("a request id is 1 to 128 characters of A-Z a-z 0-9 . _ : -");
         }
     }

@@ -1,8 +1,8 @@
 package io.wgfabric.api;
 
 /**
- * The number of commands that the replicated state has taken in. It only grows within an epoch; equal revisions of one
- * epoch mean equal states. See {@link Edition}.
+ * The number of commands that the state machine has applied. Within an epoch, the revision never decreases and equal
+ * revisions imply equal states. See {@link StateVersion}.
  */
 public record Revision(long number) implements Comparable<Revision> {
     public static final Revision ZERO = new Revision(0);

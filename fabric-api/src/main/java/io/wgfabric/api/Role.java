@@ -2,16 +2,20 @@ package io.wgfabric.api;
 
 import java.util.Locale;
 
-/** The role of a node in the fabric, and of the nodes that a token admits. */
+/** The role of a node, or of the nodes that a join token admits. */
 public enum Role {
-    /** A management node, which replicates the state, answers requests, and takes part in the mesh. */
+    /** A manager, which replicates the state, serves the API and is part of the mesh. */
     MGMT,
-    /** A node that takes part in the mesh alone. */
+    /** A peer, which runs only the agent. */
     PEER,
-    /** A node without an agent, such as a phone or a router, which reaches the others through a gateway. */
+    /** A WireGuard client without an agent, such as a phone or router, that connects through a gateway. */
     DEVICE;
 
-    /** Reads a role as {@link #text} writes it, or as people say it: {@code manager} is {@link #MGMT}. */
+    /**
+     * Parses a role as returned by {@link #text}, also accepting {@code manager} for {@link #MGMT}.
+     *
+     * @throws IllegalArgumentException if the text is not a role
+     */
     public static Role parse(String text) {
         if (text.equals("manager")) {
             return MGMT;

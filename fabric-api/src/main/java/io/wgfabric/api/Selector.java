@@ -3,24 +3,24 @@ package io.wgfabric.api;
 import java.util.regex.Pattern;
 
 /**
- * A selector says whom a rule of an {@link AccessPolicy} is about, as people write it. Immutable.
+ * The source or destination of a rule in an {@link AccessPolicy}. Immutable.
  *
  * <table>
- * <caption>Forms</caption>
- * <tr><td>{@code *}</td><td>every node</td></tr>
- * <tr><td>{@code tag:web}</td><td>the nodes with this tag</td></tr>
- * <tr><td>{@code role:manager}, {@code role:peer}</td><td>the nodes of this role</td></tr>
- * <tr><td>{@code node:db-1}</td><td>the node of this name</td></tr>
- * <tr><td>{@code 192.168.7.0/24}, {@code 10.120.0.9}</td><td>the nodes that have an address there, and networks behind
- *     nodes</td></tr>
- * <tr><td>{@code internet}</td><td>what exit nodes lead to</td></tr>
- * <tr><td>any other word</td><td>the group of this name in the same policy</td></tr>
+ *   <caption>Selector syntax</caption>
+ *   <tr><td>{@code *}</td><td>every node</td></tr>
+ *   <tr><td>{@code tag:web}</td><td>nodes with this tag</td></tr>
+ *   <tr><td>{@code role:manager}, {@code role:peer}, {@code role:device}</td><td>nodes with this role</td></tr>
+ *   <tr><td>{@code node:db-1}</td><td>the node with this name</td></tr>
+ *   <tr><td>{@code 192.168.7.0/24}, {@code 10.120.0.9}</td><td>nodes and routed subnets in this range</td></tr>
+ *   <tr><td>{@code internet}</td><td>destinations reached through an exit node</td></tr>
+ *   <tr><td>any other word</td><td>the group with this name in the same policy</td></tr>
  * </table>
  *
- * @param value the text behind the colon; of a network its {@link Prefix}; else the whole text
+ * @param value the text after the colon for a tag, role or node; the {@link Prefix} for a network; otherwise the whole
+ *     text
  */
 public record Selector(Kind kind, String value) implements Comparable<Selector> {
-    /** The properties by which a selector chooses. */
+    /** The types of selector. */
     public enum Kind {
         ANY,
         INTERNET,
@@ -34,10 +34,14 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
     public static final Selector ANY = new Selector(Kind.ANY, "*");
     public static final Selector INTERNET = new Selector(Kind.INTERNET, "internet");
 
-    private static final Pattern GROUP = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
+    private static final Pattern GROUP_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
     private static final String MANAGER = "manager";
 
-    /** @throws IllegalArgumentException if it has none of the forms above; the message names them */
+    /**
+     * Parses a selector such as {@code tag:web} or {@code 192.168.7.0/24}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid selector
+     */
     public static Selector parse(String text) {
         if (text.equals(ANY.value)) {
             return ANY;
@@ -49,48 +53,48 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
         String value = text.substring(colon + 1);
         return switch (colon < 0 ? "" : text.substring(0, colon)) {
             case "tag" ->
-                new Selector(Kind.TAG, required(text, !value.isBlank() && value.length() <= Limits.TAG_LENGTH));
+                new Selector(Kind.TAG, requireValue(text, !value.isBlank() && value.length() <= Limits.MAX_TAG_LENGTH));
             case "node" -> new Selector(Kind.NODE, new NodeName(value).text());
             case "role" ->
                 new Selector(
                         Kind.ROLE,
-                        required(text, value.equals(MANAGER) || value.equals("peer") || value.equals("device")));
+                        requireValue(text, value.equals(MANAGER) || value.equals("peer") || value.equals("device")));
             default ->
-                GROUP.matcher(text).matches()
+                GROUP_NAME_PATTERN.matcher(text).matches()
                         ? new Selector(Kind.GROUP, text)
-                        : new Selector(Kind.NETWORK, network(text).toString());
+                        : new Selector(Kind.NETWORK, parseNetwork(text).toString());
         };
     }
 
-    private static String required(String text, boolean good) {
-        if (!good) {
-            throw unknown();
+    private static String requireValue(String text, boolean valid) {
+        if (!valid) {
+            throw invalidFormat();
         }
         return text.substring(text.indexOf(':') + 1);
     }
 
-    private static Prefix network(String text) {
+    private static Prefix parseNetwork(String text) {
         try {
             return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
         } catch (IllegalArgumentException e) {
-            throw unknown();
+            throw invalidFormat();
         }
     }
 
-    /** Makes an exception that does not repeat the text, which may be a secret in the wrong place. */
-    private static IllegalArgumentException unknown() {
+    /** Creates the parse error. It omits the input, which could be a secret entered in the wrong field. */
+    private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
                 "who is meant is written as *, tag:NAME, node:NAME, role:manager, role:peer, role:device, an"
                         + " address, a network such as 192.168.7.0/24, internet, or the name of a group");
     }
 
-    /** Returns the network that it names; for {@link Kind#NETWORK} alone. */
+    /** Returns the prefix of a {@link Kind#NETWORK} selector. Must not be called for other kinds. */
     public Prefix prefix() {
         return Prefix.parse(value);
     }
 
-    /** Whether it names the nodes of this role; for {@link Kind#ROLE} alone. */
-    public boolean means(Role role) {
+    /** Returns whether a {@link Kind#ROLE} selector matches the given role. Must not be called for other kinds. */
+    public boolean matchesRole(Role role) {
         return role() == role;
     }
 
@@ -109,7 +113,7 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
         };
     }
 
-    /** Returns the role that a selector of the kind {@link Kind#ROLE} names. */
+    /** Returns the role of a {@link Kind#ROLE} selector. Must not be called for other kinds. */
     public Role role() {
         return value.equals(MANAGER) ? Role.MGMT : Role.parse(value);
     }

@@ -7,15 +7,19 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A join token as the replicated state has it: no secret. The token that a user holds is signed by the cluster and
- * names this one.
+ * The record of a join token in the replicated state. It contains no secret: the credential that a user holds is signed
+ * by the cluster and refers to this record by ID.
  *
- * @param uses how many joins it admits; 0 for any number
- * @param used how many it has admitted
- * @param revoked the time when it was revoked
- * @param nodes the nodes that joined with it and are still members
- * @param approval true if each node that joins with it waits for an operator's approval, else null
- * @param grace how long its ephemeral nodes may be away; null for {@link Limits#EPHEMERAL_GRACE}
+ * @param notBefore the start of the validity period, inclusive
+ * @param expires the end of the validity period, exclusive
+ * @param uses the maximum number of joins; 0 for unlimited
+ * @param used the number of joins so far
+ * @param tags the tags given to each node that joins
+ * @param address the fixed address of the node that joins; null to allocate one
+ * @param revoked when the token was revoked, or null
+ * @param nodes the current members that joined with this token
+ * @param approval true if joining nodes need an operator's approval, otherwise null
+ * @param grace how long its ephemeral nodes can be offline; null for {@link Limits#DEFAULT_EPHEMERAL_GRACE}
  */
 public record Token(
         TokenId id,
@@ -70,27 +74,27 @@ public record Token(
                 approval, grace);
     }
 
-    public Token withRevoked(Instant at) {
+    public Token withRevoked(Instant revokedAt) {
         return new Token(
-                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, at, nodes, approval,
+                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revokedAt, nodes, approval,
                 grace);
     }
 
     /**
-     * Returns the token with its times set right: what began later than this time begins then, and lasts as long as it
-     * was to last. A first moment that was asked for stays.
+     * Returns a copy in which timestamps later than {@code now} are moved back to {@code now}. The token keeps its
+     * lifetime, and an explicitly requested start time is preserved.
      */
-    public Token begunBy(Instant now) {
+    public Token clampTimesTo(Instant now) {
         if (!created.isAfter(now)) {
             return revoked != null && revoked.isAfter(now) ? withRevoked(now) : this;
         }
-        Instant from = notBefore.isAfter(created) ? notBefore : now.truncatedTo(ChronoUnit.SECONDS);
+        Instant validFrom = notBefore.isAfter(created) ? notBefore : now.truncatedTo(ChronoUnit.SECONDS);
         return new Token(
                 id,
                 role,
                 now,
-                from,
-                from.plus(Duration.between(notBefore, expires)),
+                validFrom,
+                validFrom.plus(Duration.between(notBefore, expires)),
                 uses,
                 used,
                 tags,

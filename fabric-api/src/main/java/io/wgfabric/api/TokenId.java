@@ -1,28 +1,32 @@
 package io.wgfabric.api;
 
 /**
- * A join token's id; it is no secret: {@code t-} and 13 characters of base32hex (RFC 4648 section 7), 64 random or
- * derived bits.
+ * The unique, non-secret ID of a join token: {@code t-} followed by 13 base32hex characters (RFC 4648 section 7) that
+ * encode 64 random or derived bits.
  */
 public record TokenId(String text) implements Comparable<TokenId> {
 
     public TokenId {
-        Ids.check("t-", text, "a token id");
+        IdFormat.check("t-", text, "a token id");
     }
 
-    /** @throws IllegalArgumentException if it does not have the form of a token id */
+    /**
+     * Parses a token ID such as {@code t-0123456789abc}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid token ID
+     */
     public static TokenId parse(String text) {
         return new TokenId(text);
     }
 
-    /** Whether {@link #parse} takes it. */
+    /** Returns whether the text is a valid token ID. */
     public static boolean isValid(String text) {
-        return Ids.isValid("t-", text);
+        return IdFormat.isValid("t-", text);
     }
 
-    /** Returns the id for 64 bits. */
+    /** Returns the ID that encodes the given 64 bits. */
     public static TokenId of(long bits) {
-        return new TokenId(Ids.format("t-", bits));
+        return new TokenId(IdFormat.format("t-", bits));
     }
 
     @Override

@@ -2,19 +2,23 @@ package io.wgfabric.api;
 
 import java.util.Locale;
 
-/** The topology of the mesh says which nodes have a tunnel with each other. */
+/** The network topology, which determines which nodes have direct tunnels to each other. */
 public enum Topology {
-    /** Each node has a tunnel with each other one. */
+    /** Full mesh: every node has a tunnel to every other node. */
     MESH,
-    /** Each node has a tunnel with the hubs, which forward between the others; the hubs have one with each other. */
+    /** Hub and spoke: every node has a tunnel to each hub, and the hubs forward traffic between spokes. */
     HUB;
 
-    /** Returns the name as people write it. */
+    /** Returns the lower-case name, as accepted by {@link #parse}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** @throws IllegalArgumentException if there is no topology of that name */
+    /**
+     * Parses {@code mesh} or {@code hub}.
+     *
+     * @throws IllegalArgumentException for any other text
+     */
     public static Topology parse(String text) {
         for (Topology topology : values()) {
             if (topology.text().equals(text)) {

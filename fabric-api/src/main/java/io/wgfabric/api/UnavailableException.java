@@ -3,8 +3,9 @@ package io.wgfabric.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fabric cannot decide now, for example without a majority of its managers. Ask again under the same request id:
- * whatever became of the first request, it takes effect once. The message is one line for an operator.
+ * Thrown when the cluster cannot process a request, for example because it has no quorum. Retry with the same request
+ * ID: the command takes effect at most once, even if the first attempt was committed. The message is one human-readable
+ * line.
  */
 public class UnavailableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -16,7 +17,7 @@ public class UnavailableException extends RuntimeException {
         this.inDoubt = inDoubt;
     }
 
-    /** Returns whether the request may have taken effect, or may yet; if false, it has changed nothing. */
+    /** Returns whether the request may have taken effect or may still do so. If false, it changed nothing. */
     public final boolean isInDoubt() {
         return inDoubt;
     }

@@ -1,4 +1,7 @@
-/** The fabric as an application sees it: values, commands, events, rejections and {@link io.wgfabric.api.Fabric}. */
+/**
+ * The public API of WireGuard Fabric: value types, commands, events and rejections. Start at
+ * {@link io.wgfabric.api.Fabric}.
+ */
 @NullMarked
 package io.wgfabric.api;
 

@@ -3,7 +3,6 @@ package io.wgfabric.core;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
@@ -15,6 +14,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
@@ -245,7 +245,7 @@ public final class Admission {
                         "this node joined and was removed or quarantined since; ask the operator")));
         SignedNetmap netmap = node.isPending()
                 ? null
-                : netmaps.since(new Edition(view.edition().epoch(), since), view, id)
+                : netmaps.since(new StateVersion(view.stateVersion().epoch(), since), view, id)
                         .orElseThrow()
                         .signed();
         boolean manager = node.role() == Role.MGMT;

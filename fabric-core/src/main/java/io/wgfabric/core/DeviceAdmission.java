@@ -5,9 +5,9 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
+import io.wgfabric.api.DeviceSpec;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -132,7 +132,7 @@ public final class DeviceAdmission {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
         Bytes preshared = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(Sealer.generateKey()) : null;
-        Device device = new Device(
+        DeviceSpec device = new DeviceSpec(
                 id,
                 wish.name(),
                 key,
@@ -142,8 +142,8 @@ public final class DeviceAdmission {
                 Boolean.TRUE.equals(wish.sameSite()),
                 wish.ttlSeconds() == null ? null : Duration.ofSeconds(wish.ttlSeconds()),
                 seal(view, DeviceRules.secretOf(id), preshared));
-        Command command =
-                new InternalCommand.AddDevice(token, device, view.sealing().generation());
+        Command command = new InternalCommand.AddDevice(
+                token, device, view.sealingKeyState().generation());
         // The asker's own id stays out of the audit chain: a repeat with it gets the pre-shared key.
         RequestId recorded = new RequestId("device:" + id);
         return fabric.rehearse(actor, recorded, command)
@@ -160,7 +160,7 @@ public final class DeviceAdmission {
     }
 
     private static void requireExit(boolean exit, Stream<Node> gateways) {
-        gateways.filter(node -> exit && node.routes().approved().stream().noneMatch(network -> network.length() == 0))
+        gateways.filter(node -> exit && node.routing().approved().stream().noneMatch(network -> network.length() == 0))
                 .findFirst()
                 .ifPresent(node -> {
                     throw invalid("gateway " + node.name()
@@ -193,11 +193,11 @@ public final class DeviceAdmission {
      * itself.
      */
     private static Stream<Prefix> sites(FabricView view, Node device) {
-        List<Prefix> near = new ArrayList<>(device.routes().approved());
+        List<Prefix> near = new ArrayList<>(device.routing().approved());
         gateways(view)
                 .forEach(gateway -> gateway.endpoints().addresses().forEach(address -> near.add(address.toPrefix())));
         return view.routers().stream()
-                .flatMap(router -> router.routes().approved().stream())
+                .flatMap(router -> router.routing().approved().stream())
                 .filter(network -> network.length() > 0 && near.stream().noneMatch(network::overlaps));
     }
 
@@ -211,9 +211,9 @@ public final class DeviceAdmission {
         return change(actor, request, server, view -> {
             List<Node> nodes = chosen(view, server.gateways());
             requireExit(server.exit(), nodes.stream());
-            Gateways shared =
+            GatewaySettings shared =
                     settings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses());
-            Gateways before = shared(view);
+            GatewaySettings before = shared(view);
             boolean again = before != null && before.key().equals(shared.key());
             Set<PublicKey> known = view.nodes().stream()
                     .filter(node -> again && node.isDevice())
@@ -223,7 +223,7 @@ public final class DeviceAdmission {
             return new InternalCommand.SetGateways(
                     shared,
                     nodes.stream().map(Node::id).toList(),
-                    view.sealing().generation(),
+                    view.sealingKeyState().generation(),
                     seal(view, DeviceRules.SECRET, server.privateKey()),
                     server.pools().stream()
                             .filter(pool -> pools.stream().noneMatch(ours -> ours.contains(pool)))
@@ -235,9 +235,9 @@ public final class DeviceAdmission {
         });
     }
 
-    private Device imported(FabricView view, RequestId request, ImportedPeer peer) {
+    private DeviceSpec imported(FabricView view, RequestId request, ImportedPeer peer) {
         NodeId id = DerivedIds.node(keyring.cluster(), peer.publicKey().toString(), request);
-        return new Device(
+        return new DeviceSpec(
                 id,
                 peer.name(),
                 peer.publicKey(),
@@ -265,14 +265,14 @@ public final class DeviceAdmission {
     }
 
     private InternalCommand.SetGateways command(FabricView view, NewGateways wish) {
-        Gateways before = shared(view);
+        GatewaySettings before = shared(view);
         List<Node> nodes = chosen(view, wish);
         Bytes fresh = Bytes.of(Sealer.generateKey());
         PublicKey kept = before == null || Boolean.TRUE.equals(wish.newKey()) ? null : before.key();
         return new InternalCommand.SetGateways(
                 settings(view, wish, nodes, kept == null ? publicKey(fresh) : kept, List.of()),
                 nodes.stream().map(Node::id).toList(),
-                view.sealing().generation(),
+                view.sealingKeyState().generation(),
                 kept == null ? seal(view, DeviceRules.SECRET, fresh) : null,
                 List.of(),
                 List.of());
@@ -294,20 +294,20 @@ public final class DeviceAdmission {
                         .toList();
     }
 
-    private static Gateways settings(
+    private static GatewaySettings settings(
             FabricView view, NewGateways wish, List<Node> nodes, PublicKey key, List<Address> addresses) {
-        Gateways before = shared(view);
+        GatewaySettings before = shared(view);
         String host = Optional.ofNullable(wish.host())
-                .or(() -> Optional.ofNullable(before).map(Gateways::host))
+                .or(() -> Optional.ofNullable(before).map(GatewaySettings::host))
                 .or(() -> nodes.stream()
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
                         .map(Address::toString))
                 .orElseThrow(() -> invalid("devices need a gateway; name a hub: fabric device gateways NODE"));
-        return new Gateways(
+        return new GatewaySettings(
                 key,
                 host,
-                Objects.requireNonNullElse(wish.port(), before == null ? Gateways.DEFAULT_PORT : before.port()),
+                Objects.requireNonNullElse(wish.port(), before == null ? GatewaySettings.DEFAULT_PORT : before.port()),
                 addresses);
     }
 
@@ -339,7 +339,7 @@ public final class DeviceAdmission {
         return view.routers().stream().filter(Node::isGateway).toList();
     }
 
-    private static @Nullable Gateways shared(FabricView view) {
+    private static @Nullable GatewaySettings shared(FabricView view) {
         return view.cluster().map(Cluster::gateways).orElse(null);
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.Actor;
+import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Fabric;
@@ -9,7 +10,6 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Rights;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
@@ -133,7 +133,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private static void bootstrap(Fabric fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ClusterId cluster = ClusterId.of(new SecureRandom().nextLong());
         OperatorCredential nobody = OperatorCredential.generate();
-        Operator admin = new Operator(nobody.id(), "application", Operator.Access.ADMIN, nobody.hash());
+        Operator admin = new Operator(nobody.id(), "application", Operator.AccessLevel.ADMIN, nobody.hash());
         try {
             Outcome founded = fabric.submit(
                             Actor.system("bootstrap"),
@@ -176,7 +176,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /** Asks the application's rights about changes from now on. Refusals are counted in {@link #refusals}. */
-    public void ask(Rights rights) {
+    public void ask(Authorizer rights) {
         fabric.ask(attempt -> rights.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
                 refusals.record(

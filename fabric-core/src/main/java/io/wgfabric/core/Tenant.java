@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * A tenant is a group of peers that reach each other, and neither see nor reach those of another tenant. Its first token
  * turns the fabric to the topology of hubs, and adds a rule for it to the access policy; as with every policy, what no
- * rule opens is closed from then on. So a fabric has at most {@link Limits#POLICY_RULES} tenants. Thread-safe.
+ * rule opens is closed from then on. So a fabric has at most {@link Limits#MAX_POLICY_RULES} tenants. Thread-safe.
  */
 public final class Tenant {
     private final Fabric fabric;

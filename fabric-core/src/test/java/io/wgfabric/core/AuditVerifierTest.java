@@ -38,7 +38,7 @@ class AuditVerifierTest {
                     .toCompletableFuture()
                     .join();
         }
-        entries = embedded.fabric().view().routine();
+        entries = embedded.fabric().view().routineAudit();
     }
 
     @AfterEach

@@ -14,20 +14,20 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.SetHub;
 import io.wgfabric.api.Command.SetMeshPolicy;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.crypto.Certificates;
@@ -168,7 +168,7 @@ class CostsTest {
         long managed = 0;
         long following = 0;
         for (int i = 0; i < JOINS; i++) {
-            Edition had = published().edition();
+            StateVersion had = published().edition();
             long begun = allocated();
             join();
             PublishedNetmap now = published();
@@ -244,7 +244,7 @@ class CostsTest {
         NodeId hub = join(List.of(REACH));
         decide(new OfferRoutes(hub, POOLS));
         decide(new SetHub(hub, true));
-        decide(new SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
+        decide(new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
         double few = allocatedForAJoinAmong(FEW);
         double many = allocatedForAJoinAmong(MANY);
         assertAtMost(1.1 * few, many, "bytes that the manager allocates, beside " + few);
@@ -258,9 +258,11 @@ class CostsTest {
         PublishedNetmap published = published();
         decide(new SetHub(node, true));
         FabricView now = fabric.fabric().view();
-        assertSame(published, fabric.netmaps().since(then.edition(), now, node).orElseThrow());
+        assertSame(
+                published,
+                fabric.netmaps().since(then.stateVersion(), now, node).orElseThrow());
         assertNotSame(
-                published, fabric.netmaps().since(now.edition(), now, node).orElseThrow());
+                published, fabric.netmaps().since(now.stateVersion(), now, node).orElseThrow());
     }
 
     /** Prints the table of docs/POLICY.md. */
@@ -274,7 +276,7 @@ class CostsTest {
                 join();
             }
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
-                decide(new SetMeshPolicy(new MeshPolicy(topology, null)));
+                decide(new SetMeshPolicy(new MeshSettings(topology, null)));
                 Map<NodeId, PublishedNetmap> before = open("tcp/80");
                 long signed = fabric.keyring().signer().signatures();
                 IntSummaryStatistics bytes = open("tcp/443").entrySet().stream()
@@ -300,14 +302,14 @@ class CostsTest {
         AccessRule rule = new AccessRule(
                 List.of(Selector.parse("node:peer-2")),
                 List.of(Selector.parse("node:peer-3")),
-                List.of(Ports.parse(port)));
+                List.of(PortRange.parse(port)));
         decide(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
         FabricView view = fabric.fabric().view();
         return view.nodes().stream()
                 .collect(Collectors.toMap(
                         Node::id,
                         node -> fabric.netmaps()
-                                .at(view, node.id(), Edition.NONE)
+                                .at(view, node.id(), StateVersion.NONE)
                                 .orElseThrow()));
     }
 

@@ -10,11 +10,12 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RejectedException;
@@ -22,7 +23,6 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
@@ -189,18 +189,18 @@ class EmbeddedFabricTest {
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
-        publish(a, Plane.SPARE);
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(a));
+        publish(a, InterfaceSlot.SPARE);
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
 
         presence.heard(a.node().id(), settledAt(fabric.fabric().view().revision()));
         conductor.tick();
         now[0] = now[0].plus(Conductor.LINGER);
         conductor.tick();
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(a), "one node has not moved its pairs yet");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "one node has not moved its pairs yet");
 
         settle(presence, conductor, now, a, b);
-        assertEquals(Rotation.Phase.REKEY_MAIN, phase(a));
-        publish(a, Plane.MAIN);
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
+        publish(a, InterfaceSlot.MAIN);
         settle(presence, conductor, now, a, b);
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -214,12 +214,12 @@ class EmbeddedFabricTest {
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
-        publish(a, Plane.SPARE);
+        publish(a, InterfaceSlot.SPARE);
         settle(presence, conductor, now, a);
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(a), "who was not heard of may still be there");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "who was not heard of may still be there");
         now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
         settle(presence, conductor, now, a);
-        assertEquals(Rotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
     /** The pair of the two cannot move while one of them is away; all the others are not to wait for it. */
@@ -232,7 +232,7 @@ class EmbeddedFabricTest {
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
         presence.heard(b.node().id(), settledAt(Revision.ZERO));
         submit(new Command.RotateNodeKey(a.node().id()));
-        publish(a, Plane.SPARE);
+        publish(a, InterfaceSlot.SPARE);
         Revision moving = fabric.fabric().view().revision();
         Heartbeat waits = new Heartbeat(
                 1,
@@ -248,10 +248,10 @@ class EmbeddedFabricTest {
                 List.of(b.node().id()),
                 null);
         hear(presence, conductor, now, a, waits);
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(a), "it is only just away");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "it is only just away");
         now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
         hear(presence, conductor, now, a, waits);
-        assertEquals(Rotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
     /** One node that reports on purpose that it is not ready holds up one phase, and not each of every rotation. */
@@ -263,19 +263,19 @@ class EmbeddedFabricTest {
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
-        publish(a, Plane.SPARE);
+        publish(a, InterfaceSlot.SPARE);
         presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
         settle(presence, conductor, now, a);
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(a));
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
         now[0] = now[0].plus(Conductor.PHASE_LIMIT);
         presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
         settle(presence, conductor, now, a);
         conductor.tick();
         now[0] = now[0].plus(Conductor.LINGER);
         conductor.tick();
-        assertEquals(Rotation.Phase.REKEY_MAIN, phase(a));
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
 
-        publish(a, Plane.MAIN);
+        publish(a, InterfaceSlot.MAIN);
         presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
         settle(presence, conductor, now, a);
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
@@ -334,7 +334,7 @@ class EmbeddedFabricTest {
         JoinAnswer stays = join(request(token.text(), "stays", "j1"));
         JoinAnswer goes = join(request(token.text(), "goes", "j2"));
         conductor.tick();
-        now[0] = now[0].plus(Limits.EPHEMERAL_GRACE).minusMillis(1);
+        now[0] = now[0].plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
         presence.heard(stays.node().id(), settledAt(Revision.ZERO));
         conductor.tick();
         assertTrue(fabric.fabric().view().node(goes.node().id()).isPresent());
@@ -348,9 +348,9 @@ class EmbeddedFabricTest {
         return ((ReplicatedFabric) fabric.fabric()).log();
     }
 
-    private Rotation.Phase phase(JoinAnswer node) {
+    private KeyRotation.Phase phase(JoinAnswer node) {
         FabricView view = fabric.fabric().view();
-        Rotation rotation = view.node(node.node().id()).orElseThrow().rotation();
+        KeyRotation rotation = view.node(node.node().id()).orElseThrow().rotation();
         if (rotation == null) {
             throw new AssertionError("the rotation is over");
         }
@@ -370,7 +370,7 @@ class EmbeddedFabricTest {
         return new Heartbeat(1, revision, revision, "test", "test", 0);
     }
 
-    private void publish(JoinAnswer node, Plane plane) {
+    private void publish(JoinAnswer node, InterfaceSlot plane) {
         submit(new InternalCommand.PublishKey(node.node().id(), plane, randomKey()));
     }
 
@@ -390,7 +390,7 @@ class EmbeddedFabricTest {
                 if (i == 4_500) {
                     assertEquals(
                             new Revision(4_500),
-                            replicated.comparable().orElseThrow().edition().revision());
+                            replicated.comparable().orElseThrow().stateVersion().revision());
                 }
                 var unused = replicated
                         .submit(
@@ -402,7 +402,7 @@ class EmbeddedFabricTest {
             }
             assertEquals(
                     new Revision(5_000),
-                    replicated.comparable().orElseThrow().edition().revision());
+                    replicated.comparable().orElseThrow().stateVersion().revision());
         }
     }
 }

@@ -113,7 +113,7 @@ class ForwardedOnceTest {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
     private static JGroupsLog log(String cluster, String id, List<InetSocketAddress> all, int number, Path directory) {

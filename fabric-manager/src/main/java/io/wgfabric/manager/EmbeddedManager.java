@@ -1,10 +1,10 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.agent.nat.Stun;
+import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Rights;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.ShownCertificate;
@@ -76,7 +76,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private final HostPort self;
     private final List<HostPort> members;
     private final List<Prefix> pools;
-    private final @Nullable Rights rights;
+    private final @Nullable Authorizer rights;
     private final Discovery discovery;
     private final ServerTls tls;
     private final Thread thread = new Thread(this::live, "fabric-manager");
@@ -323,7 +323,7 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable InetSocketAddress bind;
         private int replicationPort = Settings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
-        private @Nullable Rights rights;
+        private @Nullable Authorizer rights;
         private @Nullable X509ExtendedKeyManager certificate;
 
         private Builder(Path data, List<String> members, String secret) {
@@ -334,9 +334,9 @@ public final class EmbeddedManager implements AutoCloseable {
                     .sorted(Comparator.comparing(HostPort::toString))
                     .toList();
             this.secret = secret;
-            if (this.members.isEmpty() || this.members.size() > Limits.MANAGERS) {
+            if (this.members.isEmpty() || this.members.size() > Limits.MAX_MANAGERS) {
                 throw new IllegalArgumentException(
-                        "a cluster has 1 to " + Limits.MANAGERS + " members; name all of them");
+                        "a cluster has 1 to " + Limits.MAX_MANAGERS + " members; name all of them");
             }
             if (secret.length() < SHORTEST_SECRET) {
                 throw new IllegalArgumentException("the secret has at least " + SHORTEST_SECRET
@@ -388,7 +388,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         /** Sets the application's rights; give all members the same, since each asks its own. */
-        public Builder rights(Rights application) {
+        public Builder rights(Authorizer application) {
             rights = application;
             return this;
         }

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Actor;
-import io.wgfabric.api.Changes;
+import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -114,7 +114,7 @@ class LibraryTest {
                 List.of(own),
                 filter.stream().map(rule -> Set.copyOf(rule.from())).toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
-        assertInstanceOf(Outcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshPolicy.FIRST)));
+        assertInstanceOf(Outcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshSettings.DEFAULT)));
     }
 
     @Test
@@ -144,10 +144,10 @@ class LibraryTest {
     @Test
     void eventsFollowACursor() {
         TokenIssuer.Issued token = sell("acme");
-        Changes first = fabric.fabric().changesAfter(Cursor.START).join();
+        ChangeBatch first = fabric.fabric().changesAfter(Cursor.START).join();
         assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
 
-        CompletableFuture<Changes> waiting =
+        CompletableFuture<ChangeBatch> waiting =
                 fabric.fabric().changesAfter(Cursor.parse(first.next().toString()));
         NodeId box = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
@@ -157,10 +157,10 @@ class LibraryTest {
         submit(new Command.RenameNode(box, new NodeName("box-2")));
         submit(new Command.ReleaseNode(NodeId.of(7)));
         submit(new Command.RemoveNode(box, "returned"));
-        Changes last = fabric.fabric().changesAfter(waiting.join().next()).join();
+        ChangeBatch last = fabric.fabric().changesAfter(waiting.join().next()).join();
         assertEquals(List.of(new Event.NodeChanged(box), new Event.NodeLeft(box)), last.events());
 
-        CompletableFuture<Changes> never = fabric.fabric().changesAfter(last.next());
+        CompletableFuture<ChangeBatch> never = fabric.fabric().changesAfter(last.next());
         fabric.close();
         assertInstanceOf(
                 UnavailableException.class,
@@ -169,8 +169,8 @@ class LibraryTest {
 
     @Test
     void aCursorThatIsTooOldSaysSo() {
-        IntStream.range(0, Limits.AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
-        Changes changes = fabric.fabric().changesAfter(Cursor.START).join();
+        IntStream.range(0, Limits.MAX_AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
+        ChangeBatch changes = fabric.fabric().changesAfter(Cursor.START).join();
         assertTrue(changes.missed());
         sell("acme");
         assertEquals(

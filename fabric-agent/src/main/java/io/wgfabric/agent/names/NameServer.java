@@ -2,7 +2,7 @@ package io.wgfabric.agent.names;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.netmap.Netmap;
@@ -140,7 +140,7 @@ public final class NameServer implements AutoCloseable {
     }
 
     private boolean isShared(Netmap netmap) {
-        Gateways shared = netmap.gateways();
+        GatewaySettings shared = netmap.gateways();
         return shared != null && shared.addresses().contains(own);
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.names;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -36,7 +36,7 @@ final class Zone {
 
     Zone(Netmap netmap) {
         this.netmap = netmap;
-        Dns dns = netmap.names();
+        DnsSettings dns = netmap.names();
         domain = absolute(dns.domain());
         apexes = NameServer.ownDomains(netmap).stream().map(Zone::absolute).toList();
 

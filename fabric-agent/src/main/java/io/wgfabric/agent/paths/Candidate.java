@@ -2,8 +2,8 @@ package io.wgfabric.agent.paths;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.Plane;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -27,8 +27,8 @@ public record Candidate(Endpoint main, @Nullable Endpoint spare) {
 
     private static Candidate host(Member other, Address address) {
         return new Candidate(
-                new Endpoint(address, other.endpoints().portOn(Plane.MAIN)),
-                new Endpoint(address, other.endpoints().portOn(Plane.SPARE)));
+                new Endpoint(address, other.endpoints().port(InterfaceSlot.MAIN)),
+                new Endpoint(address, other.endpoints().port(InterfaceSlot.SPARE)));
     }
 
     /** Whether nobody outside can open a session with a node, as far as is known. */
@@ -39,8 +39,8 @@ public record Candidate(Endpoint main, @Nullable Endpoint spare) {
 
     /** Whether both come out of one NAT: then they are likely neighbours. */
     static boolean shareNat(Member one, Member other) {
-        NodeEndpoints.Reflexive mine = one.endpoints().reflexive();
-        NodeEndpoints.Reflexive theirs = other.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate mine = one.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
         return mine != null
                 && theirs != null
                 && mine.endpoint().address().equals(theirs.endpoint().address());
@@ -48,8 +48,8 @@ public record Candidate(Endpoint main, @Nullable Endpoint spare) {
 
     /** Whether a handshake can get through: not if a new destination makes both NATs take a new port. */
     static boolean mayMeet(Member one, Member other) {
-        NodeEndpoints.Reflexive mine = one.endpoints().reflexive();
-        NodeEndpoints.Reflexive theirs = other.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate mine = one.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
         return mine == null || theirs == null || mine.independent() || theirs.independent();
     }
 
@@ -71,7 +71,7 @@ public record Candidate(Endpoint main, @Nullable Endpoint spare) {
                 found.add(host(other, address));
             }
         }
-        NodeEndpoints.Reflexive reflexive = other.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate reflexive = other.endpoints().reflexive();
         if (reflexive != null && isOfAnotherHost(reflexive.endpoint().address(), inside) && mayMeet(self, other)) {
             found.add(new Candidate(reflexive.endpoint(), null));
         }
@@ -104,7 +104,7 @@ public record Candidate(Endpoint main, @Nullable Endpoint spare) {
         return !address.isV4() && (address.toInetAddress().getAddress()[0] & GLOBAL_MASK) == GLOBAL_FIRST;
     }
 
-    public @Nullable Endpoint on(Plane plane) {
-        return plane == Plane.MAIN ? main : spare;
+    public @Nullable Endpoint on(InterfaceSlot plane) {
+        return plane == InterfaceSlot.MAIN ? main : spare;
     }
 }

@@ -13,9 +13,9 @@ import static io.wgfabric.agent.paths.Paths.meetsAnyway;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;
@@ -145,10 +145,10 @@ final class Round {
         boolean live = false;
         long received = 0;
         long sent = 0;
-        for (Plane plane : Plane.values()) {
-            ActualPeer entry = actual.plane(plane == Plane.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
+        for (InterfaceSlot plane : InterfaceSlot.values()) {
+            ActualPeer entry = actual.plane(plane == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
                     .peers()
-                    .get(other.keys().on(plane));
+                    .get(other.keys().key(plane));
             if (entry != null) {
                 Instant handshake = entry.lastHandshake();
                 newest = handshake != null && (newest == null || newest.isBefore(handshake)) ? handshake : newest;
@@ -363,7 +363,7 @@ final class Round {
     }
 
     private static boolean isIndependent(Member member) {
-        NodeEndpoints.Reflexive reflexive = member.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate reflexive = member.endpoints().reflexive();
         return reflexive == null || reflexive.independent();
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Ports;
-import io.wgfabric.api.Ports.Protocol;
+import io.wgfabric.api.PortRange;
+import io.wgfabric.api.PortRange.Protocol;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.Party;
@@ -163,24 +163,24 @@ final class PacketRules {
      */
     private void open(StringBuilder chain, List<FilterRule> rules) {
         accept(chain, sources(rules, rule -> rule.ports() == null), "", "");
-        Map<Ports, Set<Prefix>> byPorts = new HashMap<>();
+        Map<PortRange, Set<Prefix>> byPorts = new HashMap<>();
         for (FilterRule rule : rules) {
-            for (Ports ports : rule.ports() == null ? List.<Ports>of() : rule.ports()) {
+            for (PortRange ports : rule.ports() == null ? List.<PortRange>of() : rule.ports()) {
                 byPorts.computeIfAbsent(ports, each -> new TreeSet<>()).addAll(rule.from());
             }
         }
         for (Protocol protocol : Protocol.values()) {
-            List<Ports> named = byPorts.keySet().stream()
+            List<PortRange> named = byPorts.keySet().stream()
                     .filter(ports -> ports.protocol() == protocol)
-                    .sorted(Comparator.comparing(Ports::first).thenComparing(Ports::last))
+                    .sorted(Comparator.comparing(PortRange::first).thenComparing(PortRange::last))
                     .toList();
-            Set<Ports> overlapping = overlapping(named);
+            Set<PortRange> overlapping = overlapping(named);
             List<String> alone = new ArrayList<>();
-            for (Ports ports : named) {
+            for (PortRange ports : named) {
                 Set<Prefix> sources = byPorts.getOrDefault(ports, Set.of());
                 if (protocol == Protocol.ICMP) {
                     accept(chain, sources, " meta l4proto icmp", " meta l4proto ipv6-icmp");
-                } else if (ports.isWhole()) {
+                } else if (ports.isAllPorts()) {
                     accept(chain, sources, " meta l4proto " + protocol.text(), " meta l4proto " + protocol.text());
                 } else if (overlapping.contains(ports)) {
                     String match = " " + protocol.text() + " dport " + range(ports);
@@ -204,10 +204,10 @@ final class PacketRules {
     }
 
     /** @param sorted the ranges in the order of their first ports */
-    private static Set<Ports> overlapping(List<Ports> sorted) {
-        Set<Ports> overlapping = new HashSet<>();
-        Ports widest = null;
-        for (Ports ports : sorted) {
+    private static Set<PortRange> overlapping(List<PortRange> sorted) {
+        Set<PortRange> overlapping = new HashSet<>();
+        PortRange widest = null;
+        for (PortRange ports : sorted) {
             if (widest != null && ports.first() <= widest.last()) {
                 overlapping.add(widest);
                 overlapping.add(ports);
@@ -217,7 +217,7 @@ final class PacketRules {
         return overlapping;
     }
 
-    private static String range(Ports ports) {
+    private static String range(PortRange ports) {
         return ports.first() == ports.last() ? "" + ports.first() : ports.first() + "-" + ports.last();
     }
 

@@ -7,8 +7,8 @@ import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
@@ -51,7 +51,7 @@ import org.xbill.DNS.Type;
  * Name servers on loopback addresses, asked over real sockets. Node 1 is a hub, 2 may reach 3, and nobody reaches 4.
  */
 final class NameServerTest {
-    private static final Dns DNS = new Dns(
+    private static final DnsSettings DNS = new DnsSettings(
             "fabric.internal",
             List.of(record("www", "n3"), record("both", "n3"), record("both", "192.0.2.1"), record("gone", "n9")));
 
@@ -67,7 +67,7 @@ final class NameServerTest {
     }
 
     /** Starts the server of the hub, which is told of these nodes. */
-    private void start(Dns dns, int... nodes) throws IOException {
+    private void start(DnsSettings dns, int... nodes) throws IOException {
         NodeKeys keys = new NodeKeys(
                 PrivateKey.generate(new SecureRandom()).publicKey(),
                 PrivateKey.generate(new SecureRandom()).publicKey());
@@ -150,7 +150,7 @@ final class NameServerTest {
         1 | a.corp.example A        | SERVFAIL
         """)
     void aHubTellsEachWhatItMayKnow(int from, String question, String answer) throws IOException {
-        start(DNS.with(new Dns.Upstream("corp.example", List.of(at(9)))), 1, 2, 3, 4);
+        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(at(9)))), 1, 2, 3, 4);
         assertEquals(answer, ask(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
     }
 
@@ -166,7 +166,7 @@ final class NameServerTest {
     @Test
     void anAnswerThatFitsNoDatagramComesByTcp() throws IOException {
         start(
-                new Dns(
+                new DnsSettings(
                         "fabric.internal",
                         IntStream.range(0, 200)
                                 .mapToObj(n -> record("many", "192.0.2." + n))

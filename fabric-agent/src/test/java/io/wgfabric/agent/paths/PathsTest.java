@@ -13,17 +13,17 @@ import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeEndpoints.Reflexive;
+import io.wgfabric.api.NodeEndpoints.ReflexiveCandidate;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -52,7 +52,7 @@ class PathsTest {
 
     private Instant now = START;
 
-    private static Member member(long id, Role role, String address, @Nullable Reflexive reflexive) {
+    private static Member member(long id, Role role, String address, @Nullable ReflexiveCandidate reflexive) {
         return new Member(
                 NodeId.of(id),
                 new NodeName("n" + id),
@@ -66,7 +66,7 @@ class PathsTest {
                 null);
     }
 
-    private static Member with(Member member, @Nullable Reflexive reflexive, @Nullable Rotation rotation) {
+    private static Member with(Member member, @Nullable ReflexiveCandidate reflexive, @Nullable KeyRotation rotation) {
         return new Member(
                 member.id(),
                 member.name(),
@@ -79,8 +79,8 @@ class PathsTest {
                 rotation);
     }
 
-    private static Reflexive nat(String endpoint, boolean independent) {
-        return new Reflexive(Endpoint.parse(endpoint), independent);
+    private static ReflexiveCandidate nat(String endpoint, boolean independent) {
+        return new ReflexiveCandidate(Endpoint.parse(endpoint), independent);
     }
 
     private static PublicKey key(long number) {
@@ -532,7 +532,7 @@ class PathsTest {
     @Test
     void whileAKeyRotatesAPairBehindTwoNatsIsRelayedAndThenTriesAgain() {
         End end = met();
-        Rotation rotation = new Rotation(Rotation.Phase.MOVE_OUT, now, new Revision(7));
+        KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, now, new Revision(7));
         Member rotating = with(right, right.endpoints().reflexive(), rotation);
         assertNull(attempt(end.to(rotating)));
         end.peers.remove(right.keys().main());
@@ -654,7 +654,7 @@ class PathsTest {
         assertEquals(
                 List.of("192.0.2.6:51820"),
                 Candidate.of(open, hostile, inside).stream()
-                        .map(candidate -> String.valueOf(candidate.on(Plane.MAIN)))
+                        .map(candidate -> String.valueOf(candidate.on(InterfaceSlot.MAIN)))
                         .toList());
         Member mapped = member(7, Role.PEER, "10.1.0.7", nat("10.9.0.4:51820", true));
         assertEquals(1, Candidate.of(open, mapped, inside).size());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.access.FilterRule;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class PacketFilterTest {
                 null,
                 ports.length == 0
                         ? null
-                        : Arrays.stream(ports).map(Ports::parse).toList());
+                        : Arrays.stream(ports).map(PortRange::parse).toList());
     }
 
     /**
@@ -93,7 +93,8 @@ class PacketFilterTest {
                 assertEquals(0, db.lostOf(1, address));
             }
 
-            FilterRule printer = new FilterRule(List.of(web.v4.toPrefix()), db.behind, List.of(Ports.parse("icmp")));
+            FilterRule printer =
+                    new FilterRule(List.of(web.v4.toPrefix()), db.behind, List.of(PortRange.parse("icmp")));
             PacketFilter.Scope scope = scope(db, from(web, "tcp/5432"), printer);
             filter.keep(scope);
             assertEquals(1, laptop.lostOf(1, PRINTER));
@@ -160,8 +161,8 @@ class PacketFilterTest {
                 FilterRule[] rules = new FilterRule[count];
                 for (int i = 0; i < count; i++) {
                     Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
-                    Ports ports =
-                            Ports.parse(forms[random.nextInt(forms.length)].formatted(1 + random.nextInt(59_000)));
+                    PortRange ports =
+                            PortRange.parse(forms[random.nextInt(forms.length)].formatted(1 + random.nextInt(59_000)));
                     rules[i] = new FilterRule(
                             List.of(from, node.v6.toPrefix()),
                             random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,

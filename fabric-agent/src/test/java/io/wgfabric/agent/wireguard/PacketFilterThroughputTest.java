@@ -2,7 +2,7 @@ package io.wgfabric.agent.wireguard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.access.FilterRule;
 import java.util.ArrayList;
@@ -26,9 +26,9 @@ class PacketFilterThroughputTest {
         List<FilterRule> rules = new ArrayList<>();
         for (int i = 1; i < count; i++) {
             Prefix from = Prefix.parse("10.8.0.0/16").at(i).toPrefix();
-            rules.add(new FilterRule(List.of(from), null, List.of(Ports.parse("tcp/" + (10_000 + i)))));
+            rules.add(new FilterRule(List.of(from), null, List.of(PortRange.parse("tcp/" + (10_000 + i)))));
         }
-        rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(Ports.parse("tcp/" + PORT))));
+        rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(PortRange.parse("tcp/" + PORT))));
         return new PacketFilter.Scope(
                 rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), null);
     }

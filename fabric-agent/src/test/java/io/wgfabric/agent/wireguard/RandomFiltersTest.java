@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.access.FilterRule;
 import java.io.BufferedReader;
@@ -57,22 +57,22 @@ class RandomFiltersTest {
 
     private static FilterRule rule(Random random) {
         List<Prefix> from = new ArrayList<>();
-        List<Ports> ports = new ArrayList<>();
+        List<PortRange> ports = new ArrayList<>();
         for (int i = random.nextInt(2); i >= 0; i--) {
             from.add(Prefix.parse(FROM[random.nextInt(FROM.length)]));
-            ports.add(Ports.parse(OPEN[random.nextInt(OPEN.length)]));
+            ports.add(PortRange.parse(OPEN[random.nextInt(OPEN.length)]));
         }
         return new FilterRule(
                 from, random.nextBoolean() ? null : List.of(BEHIND), random.nextInt(6) == 0 ? null : ports);
     }
 
     private static boolean isOpen(List<FilterRule> rules, Address from, Address to, int port) {
-        Ports wanted = Ports.parse("tcp/" + port);
+        PortRange wanted = PortRange.parse("tcp/" + port);
         return (port == SERVICE && !BEHIND.contains(to))
                 || rules.stream()
                         .anyMatch(rule -> (rule.to() != null) == BEHIND.contains(to)
                                 && rule.from().stream().anyMatch(prefix -> prefix.contains(from))
-                                && (rule.ports() == null || wanted.isIn(rule.ports())));
+                                && (rule.ports() == null || wanted.isCoveredBy(rule.ports())));
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.wgfabric.core.access;
 
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record FilterRule(
         List<Prefix> from,
         @Nullable List<Prefix> to,
-        @Nullable List<Ports> ports) {
+        @Nullable List<PortRange> ports) {
     public FilterRule {
         from = List.copyOf(from);
         to = to == null ? null : List.copyOf(to);

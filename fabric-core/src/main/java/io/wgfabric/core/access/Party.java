@@ -59,7 +59,7 @@ public record Party(@Nullable NodeName name, @Nullable Role role, Set<String> ta
         return switch (selector.kind()) {
             case ANY -> role != null;
             case TAG -> tags.contains(selector.value());
-            case ROLE -> role != null && selector.means(role);
+            case ROLE -> role != null && selector.matchesRole(role);
             case NODE -> name != null && name.text().equals(selector.value());
             case NETWORK ->
                 prefixes.stream().anyMatch(prefix -> selector.prefix().contains(prefix));

@@ -4,7 +4,7 @@ import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.AccessPolicy.AccessTest;
 import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
 import java.util.ArrayList;
@@ -23,16 +23,17 @@ public final class PolicyCheck {
     /** The greatest number of kinds of nodes that are compared with each other: more would take seconds. */
     private static final int MOST_KINDS = 2_000;
 
-    private static final List<Ports> ALL = List.of(Ports.parse("tcp"), Ports.parse("udp"), Ports.parse("icmp"));
+    private static final List<PortRange> ALL =
+            List.of(PortRange.parse("tcp"), PortRange.parse("udp"), PortRange.parse("icmp"));
 
     private final AccessPolicy policy;
     private final List<AccessRule> rules;
     private final Collection<Party> nodes;
 
-    /** @param policy a policy that has no {@link AccessPolicy#problem} */
+    /** @param policy a policy that has no {@link AccessPolicy#validationError} */
     public PolicyCheck(AccessPolicy policy, Collection<Party> nodes) {
         this.policy = policy;
-        rules = policy.resolved();
+        rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
     }
 
@@ -46,9 +47,9 @@ public final class PolicyCheck {
     public record Change(long pairs, long closed, long opened) {}
 
     /** Returns the first rule that lets one reach ports of another, counted from 0; empty if none does. */
-    public OptionalInt ruleFor(Party from, Party to, Ports ports) {
+    public OptionalInt ruleFor(Party from, Party to, PortRange ports) {
         return IntStream.range(0, rules.size())
-                .filter(i -> rules.get(i).opens(ports)
+                .filter(i -> rules.get(i).allows(ports)
                         && from.isMeantBy(rules.get(i).from())
                         && to.isMeantBy(rules.get(i).to()))
                 .findFirst();
@@ -62,13 +63,13 @@ public final class PolicyCheck {
             number++;
             List<Party> from = meant(test.from());
             List<Party> to = meant(test.to());
-            for (Ports ports : orNone(test.allow())) {
+            for (PortRange ports : orNone(test.allow())) {
                 if (!isOpen(from, to, ports, true)) {
                     failures.add("test " + number + " fails: " + test.from() + " does not reach " + test.to() + " on "
                             + ports);
                 }
             }
-            for (Ports ports : orNone(test.deny())) {
+            for (PortRange ports : orNone(test.deny())) {
                 if (isOpen(from, to, ports, false)) {
                     failures.add(
                             "test " + number + " fails: " + test.from() + " reaches " + test.to() + " on " + ports);
@@ -78,14 +79,14 @@ public final class PolicyCheck {
         return failures;
     }
 
-    private static List<Ports> orNone(@Nullable List<Ports> ports) {
+    private static List<PortRange> orNone(@Nullable List<PortRange> ports) {
         return ports == null ? List.of() : ports;
     }
 
     /** Returns the parties that a selector means; where there is none yet, an example stands in. */
     private List<Party> meant(Selector selector) {
         List<Party> meant = new ArrayList<>();
-        for (Selector member : policy.members(List.of(selector))) {
+        for (Selector member : policy.expandGroups(List.of(selector))) {
             List<Party> found =
                     nodes.stream().filter(node -> node.isMeantBy(member)).toList();
             meant.addAll(found.isEmpty() ? List.of(example(member)) : found);
@@ -105,7 +106,7 @@ public final class PolicyCheck {
     }
 
     /** @param all whether all of the ports must be open between all of them, or any between any */
-    private boolean isOpen(List<Party> from, List<Party> to, Ports ports, boolean all) {
+    private boolean isOpen(List<Party> from, List<Party> to, PortRange ports, boolean all) {
         List<AccessRule> opening = rules.stream()
                 .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
                 .toList();
@@ -115,11 +116,11 @@ public final class PolicyCheck {
                 to.stream().map(party -> matches(opening, party, false)).toList());
         return all
                 ? begins.stream()
-                        .allMatch(one -> takes.stream().allMatch(other -> ports.isIn(open(opening, one, other))))
+                        .allMatch(one -> takes.stream().allMatch(other -> ports.isCoveredBy(open(opening, one, other))))
                 : begins.stream().anyMatch(one -> takes.stream().anyMatch(one::intersects));
     }
 
-    private static List<Ports> orAll(@Nullable List<Ports> ports) {
+    private static List<PortRange> orAll(@Nullable List<PortRange> ports) {
         return ports == null ? ALL : ports;
     }
 
@@ -144,7 +145,7 @@ public final class PolicyCheck {
     public @Nullable Change since(@Nullable AccessPolicy before) {
         List<AccessRule> old = before == null
                 ? List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null))
-                : before.resolved();
+                : before.expandedRules();
         Map<Kind, Integer> kinds = new HashMap<>();
         for (Party node : nodes) {
             Kind kind = new Kind(
@@ -163,9 +164,10 @@ public final class PolicyCheck {
             for (Map.Entry<Kind, Integer> to : kinds.entrySet()) {
                 boolean same = from.getKey().equals(to.getKey());
                 long pairs = (long) from.getValue() * (same ? to.getValue() - 1 : to.getValue());
-                List<Ports> now =
+                List<PortRange> now =
                         open(rules, from.getKey().begins(), to.getKey().taken());
-                List<Ports> then = open(old, from.getKey().begun(), to.getKey().took());
+                List<PortRange> then =
+                        open(old, from.getKey().begun(), to.getKey().took());
                 closed += covers(now, then) ? 0 : pairs;
                 opened += covers(then, now) ? 0 : pairs;
             }
@@ -173,7 +175,7 @@ public final class PolicyCheck {
         return new Change((long) nodes.size() * (nodes.size() - 1), closed, opened);
     }
 
-    private static List<Ports> open(List<AccessRule> rules, BitSet begins, BitSet taken) {
+    private static List<PortRange> open(List<AccessRule> rules, BitSet begins, BitSet taken) {
         BitSet both = (BitSet) begins.clone();
         both.and(taken);
         return both.stream()
@@ -183,7 +185,7 @@ public final class PolicyCheck {
                 .toList();
     }
 
-    private static boolean covers(List<Ports> whole, List<Ports> parts) {
-        return parts.stream().allMatch(part -> part.isIn(whole));
+    private static boolean covers(List<PortRange> whole, List<PortRange> parts) {
+        return parts.stream().allMatch(part -> part.isCoveredBy(whole));
     }
 }

@@ -8,7 +8,7 @@ import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
@@ -77,7 +77,7 @@ public final class Records {
             new Text<>(PairReport.class, PairReport::parse),
             new Text<>(Selector.class, Selector::parse),
             new Text<>(Cursor.class, Cursor::parse),
-            new Text<>(Ports.class, Ports::parse),
+            new Text<>(PortRange.class, PortRange::parse),
             new Text<>(
                     Bytes.class,
                     bytes -> Base64.getEncoder().encodeToString(bytes.toArray()),

@@ -11,9 +11,9 @@ import io.wgfabric.api.Operator;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.Sealing;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.AddressBook;
@@ -32,7 +32,7 @@ import org.pcollections.TreePMap;
 /**
  * The written form of a state, version 1: lists in the order of their keys, without what can be derived.
  *
- * @param sealing null, as first written, for {@link Sealing#FIRST}
+ * @param sealing null, as first written, for {@link SealingKeyState#INITIAL}
  * @param removedNodes oldest first; null, as first written, for none
  * @param signing null, as first written, for no key that was ever rotated
  * @param running null, as first written, for the state's time
@@ -45,7 +45,7 @@ record Snapshot(
         @Nullable Cluster cluster,
         SortedMap<String, Bytes> secrets,
         SortedMap<String, Bytes> publicKeys,
-        @Nullable Sealing sealing,
+        @Nullable SealingKeyState sealing,
         List<Operator> operators,
         List<Node> nodes,
         List<Token> tokens,
@@ -57,7 +57,7 @@ record Snapshot(
         List<AuditEntry> audit,
         List<RemovedManager> removedManagers,
         @Nullable List<RemovedNode> removedNodes,
-        @Nullable SortedMap<SigningKey, SigningKeys> signing,
+        @Nullable SortedMap<SigningKeyType, SigningKeyGenerations> signing,
         @Nullable Instant running,
         @Nullable Chain routine) {
     private static final int VERSION = 1;
@@ -103,7 +103,7 @@ record Snapshot(
                 state.cluster(),
                 state.keyring().secrets(),
                 state.keyring().publicKeys(),
-                state.keyring().sealing().equals(Sealing.FIRST)
+                state.keyring().sealing().equals(SealingKeyState.INITIAL)
                         ? null
                         : state.keyring().sealing(),
                 List.copyOf(state.operators().values()),
@@ -159,7 +159,7 @@ record Snapshot(
                 new State.Keyring(
                         TreePMap.from(secrets),
                         TreePMap.from(publicKeys),
-                        sealing == null ? Sealing.FIRST : sealing,
+                        sealing == null ? SealingKeyState.INITIAL : sealing,
                         TreePMap.from(signing == null ? Map.of() : signing)),
                 operators.stream().collect(TreePMap.toTreePMap(Operator::id, operator -> operator)),
                 NodeTable.of(nodes),

@@ -130,7 +130,7 @@ public record JoinToken(
                 || pin == null
                 || !claims.hasClaim(MANAGERS)
                 || managers.size() > MAX_MANAGERS
-                || pools.size() > Limits.POOLS
+                || pools.size() > Limits.MAX_POOLS
                 || managers.stream().anyMatch(Objects::isNull)
                 || notBefore == null
                 || expires == null) {

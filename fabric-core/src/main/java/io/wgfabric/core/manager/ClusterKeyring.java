@@ -6,8 +6,8 @@ import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -45,22 +45,22 @@ import java.util.function.Supplier;
  * opened on a fabric. Thread-safe.
  */
 public final class ClusterKeyring {
-    private static final String AUTHORITY_KEY = SigningRules.nameOf(SigningKey.AUTHORITY, 1);
-    private static final String TOKEN_KEY = SigningRules.nameOf(SigningKey.TOKEN, 1);
-    private static final String CONFIG_KEY = SigningRules.nameOf(SigningKey.CONFIG, 1);
+    private static final String AUTHORITY_KEY = SigningRules.nameOf(SigningKeyType.AUTHORITY, 1);
+    private static final String TOKEN_KEY = SigningRules.nameOf(SigningKeyType.TOKEN, 1);
+    private static final String CONFIG_KEY = SigningRules.nameOf(SigningKeyType.CONFIG, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
     /** The signing keys as they are at one time, decrypted. */
     private record Signing(
-            SigningKeys token,
-            SigningKeys config,
-            SigningKeys certifying,
+            SigningKeyGenerations token,
+            SigningKeyGenerations config,
+            SigningKeyGenerations certifying,
             JoinTokens tokens,
             NetmapSigner signer,
             CertificateAuthority authority) {}
 
     /** The authorities that are believed at one time; no secret is opened to know them. */
-    private record Believed(SigningKeys certifying, Authorities authorities) {}
+    private record Believed(SigningKeyGenerations certifying, Authorities authorities) {}
 
     private final ClusterId cluster;
     private final Duration nodeLife;
@@ -141,22 +141,23 @@ public final class ClusterKeyring {
     }
 
     private static Believed believed(FabricView view) {
-        return new Believed(view.signing(SigningKey.AUTHORITY), Authorities.of(Netmap.authorities(view)));
+        return new Believed(
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY), Authorities.of(Netmap.authorities(view)));
     }
 
     private static Signing signing(
             ClusterId cluster, Believed believed, Duration nodeLife, FabricView view, Sealer sealer) {
-        SigningKeys token = view.signing(SigningKey.TOKEN);
-        SigningKeys config = view.signing(SigningKey.CONFIG);
+        SigningKeyGenerations token = view.signingKeyGenerations(SigningKeyType.TOKEN);
+        SigningKeyGenerations config = view.signingKeyGenerations(SigningKeyType.CONFIG);
         List<PublicKey> verifying = new ArrayList<>();
         for (int generation = token.newest(); generation >= token.oldest(); generation--) {
-            String name = SigningRules.nameOf(SigningKey.TOKEN, generation);
+            String name = SigningRules.nameOf(SigningKeyType.TOKEN, generation);
             verifying.add(Keys.decodePublic("Ed25519", published(view, name).toArray()));
         }
-        String tokenKey = SigningRules.nameOf(SigningKey.TOKEN, token.used());
-        String configKey = SigningRules.nameOf(SigningKey.CONFIG, config.used());
-        String authorityKey =
-                SigningRules.nameOf(SigningKey.AUTHORITY, believed.certifying().used());
+        String tokenKey = SigningRules.nameOf(SigningKeyType.TOKEN, token.used());
+        String configKey = SigningRules.nameOf(SigningKeyType.CONFIG, config.used());
+        String authorityKey = SigningRules.nameOf(
+                SigningKeyType.AUTHORITY, believed.certifying().used());
         return new Signing(
                 token,
                 config,
@@ -192,9 +193,9 @@ public final class ClusterKeyring {
     }
 
     private static boolean isOf(FabricView view, Signing signing) {
-        return signing.token().equals(view.signing(SigningKey.TOKEN))
-                && signing.config().equals(view.signing(SigningKey.CONFIG))
-                && signing.certifying().equals(view.signing(SigningKey.AUTHORITY));
+        return signing.token().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
+                && signing.config().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
+                && signing.certifying().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
     }
 
     private static Bytes published(FabricView view, String name) {
@@ -225,7 +226,7 @@ public final class ClusterKeyring {
     public Authorities authorities() {
         FabricView view = views.get();
         Believed current = believed;
-        if (!current.certifying().equals(view.signing(SigningKey.AUTHORITY))) {
+        if (!current.certifying().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
             current = believed(view);
             believed = current;
         }

@@ -6,17 +6,17 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Renewal;
@@ -122,7 +122,7 @@ public final class Conductor {
      * @param settled the time since which all others have been settled, or null
      */
     private record Watched(
-            Rotation rotation, Instant began, @Nullable Instant settled) {}
+            KeyRotation rotation, Instant began, @Nullable Instant settled) {}
 
     /**
      * @param presence its clock measures how long something takes
@@ -140,7 +140,7 @@ public final class Conductor {
         return view.nodes().stream()
                 .anyMatch(node -> node.rotation() != null
                         || node.isGateway()
-                        || !node.routes().approved().isEmpty());
+                        || !node.routing().approved().isEmpty());
     }
 
     /** Does what is missing now; never blocks on the network. */
@@ -161,13 +161,13 @@ public final class Conductor {
         FabricView view = fabric.view();
         changeQuorum(view, status);
         raiseLevel(view);
-        for (SigningKey key : SigningKey.values()) {
+        for (SigningKeyType key : SigningKeyType.values()) {
             turnKeys(view, key);
         }
         rotateOldKeys(view);
         failOver(view);
         for (Node node : view.nodes()) {
-            Rotation rotation = node.rotation();
+            KeyRotation rotation = node.rotation();
             if (rotation != null) {
                 advance(view, node, rotation);
             }
@@ -221,7 +221,7 @@ public final class Conductor {
             return;
         }
         Instant from = later(later(presence.silentSince(node.id()), led), excused.getOrDefault(node.id(), led));
-        Duration grace = node.graceOrDefault();
+        Duration grace = node.gracePeriod();
         if (Duration.between(from, now).compareTo(grace) >= 0) {
             var unused = submit(
                     "ephemeral:" + node.id(),
@@ -234,7 +234,7 @@ public final class Conductor {
     }
 
     private void endQuarantineIfOver(FabricView view, Node node) {
-        Instant until = node.standing().until();
+        Instant until = node.status().until();
         if (node.isQuarantined()
                 && until != null
                 && !ending.containsKey(node.id())
@@ -256,7 +256,7 @@ public final class Conductor {
         OptionalInt known = view.managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
-                .mapToInt(ManagerServices::supports)
+                .mapToInt(ManagerServices::maxFeatureLevel)
                 .min();
         if (known.isPresent()
                 && known.getAsInt() > level
@@ -267,9 +267,9 @@ public final class Conductor {
     }
 
     /** Uses a signing key that is known, and retires one whose work is done. */
-    private void turnKeys(FabricView view, SigningKey key) {
-        SigningKeys keys = view.signing(key);
-        if (keys.isAtRest() || !turn.toCompletableFuture().isDone()) {
+    private void turnKeys(FabricView view, SigningKeyType key) {
+        SigningKeyGenerations keys = view.signingKeyGenerations(key);
+        if (keys.isStable() || !turn.toCompletableFuture().isDone()) {
             return;
         }
         String step = "signing-key:" + key.text() + ":" + keys.oldest() + ":" + view.revision();
@@ -283,7 +283,7 @@ public final class Conductor {
     }
 
     /** Whether nothing that still counts depends on the old key. */
-    private boolean isSpent(FabricView view, SigningKey key, SigningKeys keys) {
+    private boolean isSpent(FabricView view, SigningKeyType key, SigningKeyGenerations keys) {
         return switch (key) {
             case CONFIG -> isOver(keys, CONFIG_OVERLAP);
             case TOKEN -> noTokenAdmits(view, keys.since());
@@ -291,7 +291,7 @@ public final class Conductor {
         };
     }
 
-    private boolean isOver(SigningKeys keys, Duration overlap) {
+    private boolean isOver(SigningKeyGenerations keys, Duration overlap) {
         return !clock.instant().isBefore(keys.since().plus(overlap));
     }
 
@@ -354,7 +354,7 @@ public final class Conductor {
         });
     }
 
-    private void advance(FabricView view, Node node, Rotation rotation) {
+    private void advance(FabricView view, Node node, KeyRotation rotation) {
         Instant now = presence.now();
         Watched before = watched.get(node.id());
         if (before == null || !before.rotation().equals(rotation)) {
@@ -367,7 +367,7 @@ public final class Conductor {
         boolean gone = presence.status(node.id()) == Presence.Status.OFFLINE;
         boolean late = !now.isBefore(before.began().plus(PHASE_LIMIT));
         boolean lingered = settled && !now.isBefore(since.plus(LINGER));
-        if (late && !gone && rotation.phase() == Rotation.Phase.MOVE_OUT && leavesBehind(node, unsettled)) {
+        if (late && !gone && rotation.phase() == KeyRotation.Phase.MOVE_OUT && leavesBehind(node, unsettled)) {
             watched.remove(node.id()); // the phase goes on without them
             return;
         }
@@ -414,9 +414,9 @@ public final class Conductor {
      * Returns the nodes that are told of the rotating node and have not said that their pairs are where the phase wants
      * them.
      */
-    private List<NodeId> unsettled(FabricView view, Node rotating, Rotation rotation) {
+    private List<NodeId> unsettled(FabricView view, Node rotating, KeyRotation rotation) {
         // A node that has not heard of this epoch yet is where the dead epoch wanted it.
-        Edition wanted = new Edition(view.edition().epoch(), rotation.since());
+        StateVersion wanted = new StateVersion(view.stateVersion().epoch(), rotation.since());
         return view.nodes().stream()
                 .filter(Node::isActive)
                 .filter(node -> !node.isDevice() && NetmapViews.concerns(view, rotating, node))
@@ -425,7 +425,7 @@ public final class Conductor {
                 .toList();
     }
 
-    private boolean isSettled(NodeId id, Edition wanted) {
+    private boolean isSettled(NodeId id, StateVersion wanted) {
         boolean settled = presence.last(id)
                 .filter(sighting -> sighting.heartbeat().isSettledAt(wanted, this::isLeftBehind))
                 .isPresent();
@@ -439,7 +439,7 @@ public final class Conductor {
         return laggards.contains(id) || presence.silence(id).compareTo(LEFT_BEHIND_AFTER) >= 0;
     }
 
-    private void submit(Node node, Rotation rotation, boolean abort, List<NodeId> unsettled) {
+    private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unsettled) {
         var unused = submit(
                         "rotation:" + node.id() + ":" + rotation.phase() + ":" + rotation.since()
                                 + (abort ? ":abort" : ""),

@@ -57,8 +57,8 @@ public final class Failover {
     /** Returns whether a node has a {@linkplain #dutyOf duty}, or may get one without doing anything itself. */
     public static boolean mayGetDuty(Node node) {
         return node.isGateway()
-                || !node.routes().offered().isEmpty()
-                || !node.routes().approved().isEmpty();
+                || !node.routing().offered().isEmpty()
+                || !node.routing().approved().isEmpty();
     }
 
     /**
@@ -67,7 +67,7 @@ public final class Failover {
      * @param led whether there is a leader; without one no route could follow a device that is called
      */
     public HeartbeatAnswer.@Nullable Duty dutyOf(Node node, boolean led) {
-        List<Prefix> shared = node.routes().approved().stream()
+        List<Prefix> shared = node.routing().approved().stream()
                 .filter(network -> network.length() > 0 && routersOf(network).size() > 1)
                 .toList();
         if (!node.isActive() || (shared.isEmpty() && !node.isGateway())) {
@@ -96,14 +96,14 @@ public final class Failover {
     List<Command> due() {
         List<Command> commands = new ArrayList<>();
         view.routers().stream()
-                .flatMap(router -> Stream.ofNullable(router.routes().standby()))
+                .flatMap(router -> Stream.ofNullable(router.routing().standby()))
                 .flatMap(List::stream)
                 .distinct()
                 .forEach(network -> successor(network)
                         .ifPresent(router -> commands.add(new InternalCommand.UseRouter(router.id(), network))));
         for (NodeId gateway : livingGateways()) {
             List<NodeId> arrived = view.nodes().stream()
-                    .filter(node -> !gateway.equals(node.routes().gateway())
+                    .filter(node -> !gateway.equals(node.routing().gateway())
                             && liveVisit(node)
                                     .filter(visit -> visit.gateway().equals(gateway))
                                     .isPresent())
@@ -120,12 +120,12 @@ public final class Failover {
     private List<Command> bypasses() {
         boolean wanted = view.cluster()
                 .filter(cluster -> cluster.level() >= Levels.TENANTS
-                        && cluster.meshPolicy().topology() == Topology.HUB)
+                        && cluster.meshSettings().topology() == Topology.HUB)
                 .isPresent();
         boolean replaceable = wanted && view.routers().stream().anyMatch(this::isSteadyHub);
         List<Command> commands = new ArrayList<>();
         for (Node hub : view.routers()) {
-            if (hub.routes().isBypassed()) {
+            if (hub.routing().isBypassed()) {
                 if (!wanted || hub.isGateway() || (presence.last(hub.id()).isPresent() && !isSilent(hub))) {
                     commands.add(new InternalCommand.BypassHub(hub.id(), false));
                 }
@@ -144,7 +144,7 @@ public final class Failover {
     private boolean isSteadyHub(Node hub) {
         return hub.isActive()
                 && hub.isHub()
-                && !hub.routes().isBypassed()
+                && !hub.routing().isBypassed()
                 && !isSilent(hub)
                 && presence.last(hub.id())
                         .filter(seen -> !seen.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
@@ -156,7 +156,7 @@ public final class Failover {
     private Optional<Node> successor(Prefix network) {
         List<Node> routers = routersOf(network);
         Health present = routers.stream()
-                .filter(router -> router.routes().carried().contains(network))
+                .filter(router -> router.routing().activeRoutes().contains(network))
                 .map(router -> health(router, network))
                 .findAny()
                 .orElse(Health.OUTSIDE);
@@ -180,7 +180,7 @@ public final class Failover {
 
     private List<Node> routersOf(Prefix network) {
         return view.routers().stream()
-                .filter(router -> router.routes().approved().contains(network))
+                .filter(router -> router.routing().approved().contains(network))
                 .toList();
     }
 
@@ -203,7 +203,7 @@ public final class Failover {
 
     /** Whether a router carries a network and has said nothing of its line, as after a start of its agent. */
     private boolean isUnasked(Node router, Prefix network) {
-        return carrying(router).isEmpty() && router.routes().carried().contains(network);
+        return carrying(router).isEmpty() && router.routing().activeRoutes().contains(network);
     }
 
     private Optional<Heartbeat.Carrying> carrying(Node node) {

@@ -2,11 +2,11 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.core.presence.Presence;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the keys that are to be rotated unasked: those that are old enough ({@link MeshPolicy#rotateEvery}), or of
- * another generation of pre-shared keys than is in force ({@link PresharedKeys}). There are a few at a time, the oldest
+ * Chooses the keys that are to be rotated unasked: those that are old enough ({@link MeshSettings#rotateEvery}), or of
+ * another generation of pre-shared keys than is in force ({@link PresharedKeyState}). There are a few at a time, the oldest
  * first and only while nobody else rotates: each of a batch is one more that all others change interfaces for and shake
  * hands with at once, and nothing hurries. Confined to the conductor's thread.
  */
@@ -41,8 +41,8 @@ final class KeyAges {
     /** @param now the present time, by the clock that the state's times are of */
     List<Node> due(FabricView view, Presence presence, Instant now) {
         Duration age = view.cluster()
-                .map(Cluster::meshPolicy)
-                .map(MeshPolicy::rotateEvery)
+                .map(Cluster::meshSettings)
+                .map(MeshSettings::rotateEvery)
                 .orElse(null);
         int generation = inForce(view);
         tries.keySet().removeIf(id -> view.node(id).isEmpty());
@@ -65,7 +65,7 @@ final class KeyAges {
                 .filter(node -> presence.hasTunnel(node.id()))
                 // A node that is away could do nothing; it is due when it is back.
                 .filter(node -> presence.status(node.id()) == Presence.Status.ONLINE)
-                .sorted(Comparator.comparing(Node::keysFrom))
+                .sorted(Comparator.comparing(Node::keysValidSince))
                 .limit(together(active))
                 .toList();
     }
@@ -78,16 +78,17 @@ final class KeyAges {
     private static int inForce(FabricView view) {
         return view.cluster()
                 .map(Cluster::presharedKeys)
-                .map(PresharedKeys::inForce)
+                .map(PresharedKeyState::activeGeneration)
                 .orElse(0);
     }
 
     private static boolean isOld(Node node, @Nullable Duration age, Instant now) {
-        return age != null && !node.keysFrom().plus(age).isAfter(now);
+        return age != null && !node.keysValidSince().plus(age).isAfter(now);
     }
 
     private static boolean isOfAnother(Node node, int generation) {
-        return node.keys().generation(Plane.MAIN) != generation || node.keys().generation(Plane.SPARE) != generation;
+        return node.keys().generation(InterfaceSlot.MAIN) != generation
+                || node.keys().generation(InterfaceSlot.SPARE) != generation;
     }
 
     /** Whether a node was left alone for long enough; a rotation for another generation does not count. */

@@ -1,8 +1,8 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapViews;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class NetmapPublisher {
 
     /** @param looked the newest state at which it was known to be what nodes see */
-    private record Newest(PublishedNetmap published, Edition looked) {}
+    private record Newest(PublishedNetmap published, StateVersion looked) {}
 
     private final Supplier<NetmapSigner> signers;
     private final Publication whole = new Publication(Netmap::of);
@@ -39,19 +39,19 @@ public final class NetmapPublisher {
      * bootstrapped.
      */
     public Optional<PublishedNetmap> at(FabricView view) {
-        return at(view, Edition.NONE);
+        return at(view, StateVersion.NONE);
     }
 
     /**
      * Returns what nodes that are no spokes see, of no earlier revision than a node has seen unless the view is earlier
      * too: another manager looks at other moments, and may have told the node of a change that was taken back.
      */
-    public Optional<PublishedNetmap> at(FabricView view, Edition seen) {
+    public Optional<PublishedNetmap> at(FabricView view, StateVersion seen) {
         return view.cluster().map(cluster -> whole.at(view, seen));
     }
 
     /** Returns what one node sees, of no earlier revision than it has seen unless the view is earlier too. */
-    public Optional<PublishedNetmap> at(FabricView view, NodeId node, Edition seen) {
+    public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion seen) {
         return view.cluster().map(cluster -> publication(view, node).at(view, seen));
     }
 
@@ -59,8 +59,8 @@ public final class NetmapPublisher {
      * Returns what a node sees, at the state {@code since} at which it joined or was looked at, or at any later one: so
      * those who join together need all nodes to be looked at only once.
      */
-    public Optional<PublishedNetmap> since(Edition since, FabricView view, NodeId node) {
-        return view.cluster().map(cluster -> publication(view, node).since(since, view, Edition.NONE));
+    public Optional<PublishedNetmap> since(StateVersion since, FabricView view, NodeId node) {
+        return view.cluster().map(cluster -> publication(view, node).since(since, view, StateVersion.NONE));
     }
 
     /** Returns one full configuration of what a node sees, in compact form. */
@@ -88,7 +88,7 @@ public final class NetmapPublisher {
     /** Returns the views of a state; they are kept from one spoke to the next. */
     private NetmapViews views(FabricView view) {
         NetmapViews known = views;
-        if (known == null || !known.edition().equals(view.edition())) {
+        if (known == null || !known.edition().equals(view.stateVersion())) {
             known = NetmapViews.of(view);
             views = known;
         }
@@ -104,11 +104,11 @@ public final class NetmapPublisher {
             this.netmaps = netmaps;
         }
 
-        PublishedNetmap at(FabricView view, Edition seen) {
-            return since(view.edition(), view, seen);
+        PublishedNetmap at(FabricView view, StateVersion seen) {
+            return since(view.stateVersion(), view, seen);
         }
 
-        PublishedNetmap since(Edition since, FabricView view, Edition seen) {
+        PublishedNetmap since(StateVersion since, FabricView view, StateVersion seen) {
             Newest known = newest;
             if (known == null || !serves(known, since, view, seen)) {
                 known = publish(since, view, seen);
@@ -116,33 +116,34 @@ public final class NetmapPublisher {
             return known.published();
         }
 
-        private boolean serves(Newest known, Edition since, FabricView view, Edition seen) {
+        private boolean serves(Newest known, StateVersion since, FabricView view, StateVersion seen) {
             boolean early = known.published().edition().isBefore(seen)
-                    && !view.edition().isBefore(seen);
+                    && !view.stateVersion().isBefore(seen);
             return known.published().signer() == signers.get()
                     && !known.looked().isBefore(since)
                     && !early;
         }
 
-        private synchronized Newest publish(Edition since, FabricView view, Edition seen) {
+        private synchronized Newest publish(StateVersion since, FabricView view, StateVersion seen) {
             Newest known = newest;
             NetmapSigner signer = signers.get();
             if (known == null) {
-                known = new Newest(PublishedNetmap.begin(netmaps.apply(view).orElseThrow(), signer), view.edition());
-            } else if (!serves(known, since, view, seen) && !view.edition().isBefore(known.looked())) {
+                known = new Newest(
+                        PublishedNetmap.begin(netmaps.apply(view).orElseThrow(), signer), view.stateVersion());
+            } else if (!serves(known, since, view, seen) && !view.stateVersion().isBefore(known.looked())) {
                 PublishedNetmap before = known.published();
                 Netmap fresh = netmaps.apply(view).orElseThrow();
                 boolean news = signer != before.signer() || !fresh.saysTheSameAs(before.netmap());
                 boolean early =
                         before.edition().isBefore(seen) && !fresh.edition().isBefore(seen);
-                known = new Newest(news || early ? before.next(fresh, signer) : before, view.edition());
+                known = new Newest(news || early ? before.next(fresh, signer) : before, view.stateVersion());
             }
             newest = known;
             return known;
         }
 
         String signed(FabricView view) {
-            return whole(at(view, Edition.NONE)).signed().base();
+            return whole(at(view, StateVersion.NONE)).signed().base();
         }
 
         private synchronized PublishedNetmap whole(PublishedNetmap published) {

@@ -9,7 +9,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.PresharedKeyDerivation;
@@ -45,12 +45,12 @@ public final class PresharedKeyIssuer {
      * Switches pre-shared keys on or off. Completes with the state of those keys after that, or exceptionally with
      * {@link io.wgfabric.api.RejectedException}. A repeat under the same request id makes no other secret.
      */
-    public CompletionStage<PresharedKeys> set(Actor actor, RequestId request, boolean on) {
+    public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean on) {
         return fabric.submitOrRecall(actor, request, view -> command(view, on))
                 .thenApply(outcome -> answered(outcome.orThrow(), on));
     }
 
-    private static PresharedKeys answered(Outcome.Accepted outcome, boolean on) {
+    private static PresharedKeyState answered(Outcome.Accepted outcome, boolean on) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.PresharedKeysSet set && set.keys().on() == on) {
                 return set.keys();
@@ -59,8 +59,8 @@ public final class PresharedKeyIssuer {
         throw ReplicatedFabric.reused();
     }
 
-    private static PresharedKeys keys(FabricView view) {
-        return view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeys.NEVER);
+    private static PresharedKeyState keys(FabricView view) {
+        return view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
     }
 
     private SetPresharedKeys command(FabricView view, boolean on) {
@@ -72,7 +72,7 @@ public final class PresharedKeyIssuer {
         byte[] opener = sealingKey.apply(view).toArray();
         try {
             Bytes sealed = new Sealer(opener).seal(PresharedKeyRules.nameOf(newest + 1), secret);
-            return new SetPresharedKeys(newest + 1, view.sealing().generation(), sealed);
+            return new SetPresharedKeys(newest + 1, view.sealingKeyState().generation(), sealed);
         } finally {
             Arrays.fill(secret, (byte) 0);
             Arrays.fill(opener, (byte) 0);

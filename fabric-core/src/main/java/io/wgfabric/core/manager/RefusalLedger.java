@@ -56,7 +56,7 @@ public final class RefusalLedger {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<TokenId, Integer> eldest) {
-            return size() > Limits.TOKENS;
+            return size() > Limits.MAX_TOKENS;
         }
     };
     private long budget = BURST;

@@ -9,7 +9,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Sealing;
+import io.wgfabric.api.SealingKeyState;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.Sealer;
@@ -40,7 +40,7 @@ public final class SealingKeyRotation {
      * io.wgfabric.api.RejectedException} if the rotation is refused; then nothing was changed. A repeat under the same
      * request id gets the first answer.
      */
-    public CompletionStage<Sealing> rotate(Actor actor, RequestId request) {
+    public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
         return fabric.submitOrRecall(actor, request, this::command).thenApply(outcome -> sealing(outcome.orThrow()));
     }
 
@@ -48,12 +48,13 @@ public final class SealingKeyRotation {
      * Returns the sealing of the generation that was made; the managers that have it are those that have the newest,
      * should there be one by now.
      */
-    private Sealing sealing(Outcome outcome) {
+    private SealingKeyState sealing(Outcome outcome) {
         if (outcome instanceof Outcome.Accepted accepted) {
             for (Event event : accepted.events()) {
                 if (event instanceof Event.SealingKeyRotated rotated) {
-                    return new Sealing(
-                            rotated.generation(), fabric.view().sealing().wrapped());
+                    return new SealingKeyState(
+                            rotated.generation(),
+                            fabric.view().sealingKeyState().wrapped());
                 }
             }
         }
@@ -64,7 +65,7 @@ public final class SealingKeyRotation {
         ClusterId cluster = view.cluster()
                 .orElseThrow(() -> new CryptoException("there is no cluster yet"))
                 .id();
-        int generation = view.sealing().generation() + 1;
+        int generation = view.sealingKeyState().generation() + 1;
         byte[] oldKey = sealingKey.apply(view).toArray();
         byte[] newKey = Sealer.generateKey();
         try {
@@ -102,12 +103,12 @@ public final class SealingKeyRotation {
      * @throws CryptoException if it is not for this manager's key
      */
     public static byte @Nullable [] unwrap(FabricView view, NodeId self, ManagerKey key) {
-        Bytes wrapped = view.sealing().wrapped().get(self);
+        Bytes wrapped = view.sealingKeyState().wrapped().get(self);
         if (wrapped == null || view.cluster().isEmpty()) {
             return null;
         }
         return key.unwrap(
-                purpose(view.cluster().get().id(), self, view.sealing().generation()), wrapped);
+                purpose(view.cluster().get().id(), self, view.sealingKeyState().generation()), wrapped);
     }
 
     /** Whether a key opens every secret of a view. */

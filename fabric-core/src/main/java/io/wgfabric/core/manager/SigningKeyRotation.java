@@ -10,8 +10,8 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
@@ -56,12 +56,12 @@ public final class SigningKeyRotation {
      * Begins the rotation of a signing key. Completes with the state of the keys after that, or exceptionally with
      * {@link io.wgfabric.api.RejectedException}. A repeat under the same request id makes no other key.
      */
-    public CompletionStage<SigningKeys> rotate(Actor actor, RequestId request, SigningKey key) {
+    public CompletionStage<SigningKeyGenerations> rotate(Actor actor, RequestId request, SigningKeyType key) {
         return fabric.submitOrRecall(actor, request, view -> rotation(view, key))
                 .thenApply(outcome -> begun(outcome.orThrow(), key));
     }
 
-    private static SigningKeys begun(Outcome.Accepted outcome, SigningKey key) {
+    private static SigningKeyGenerations begun(Outcome.Accepted outcome, SigningKeyType key) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SigningKeyChanged changed
                     && changed.key() == key
@@ -72,13 +72,13 @@ public final class SigningKeyRotation {
         throw ReplicatedFabric.reused();
     }
 
-    private RotateSigningKey rotation(FabricView view, SigningKey key) {
-        int generation = view.signing(key).newest() + 1;
-        KeyPair pair = key == SigningKey.AUTHORITY ? Keys.generateP256() : Keys.generateEd25519();
+    private RotateSigningKey rotation(FabricView view, SigningKeyType key) {
+        int generation = view.signingKeyGenerations(key).newest() + 1;
+        KeyPair pair = key == SigningKeyType.AUTHORITY ? Keys.generateP256() : Keys.generateEd25519();
         byte[] secret = pair.getPrivate().getEncoded();
         byte[] opener = sealingKey.apply(view).toArray();
         try {
-            int sealing = view.sealing().generation();
+            int sealing = view.sealingKeyState().generation();
             Bytes sealed = new Sealer(opener).seal(SigningRules.nameOf(key, generation), secret);
             return switch (key) {
                 case TOKEN ->
@@ -103,11 +103,11 @@ public final class SigningKeyRotation {
     private RotateSigningKey authority(FabricView view, int generation, int sealing, Bytes sealed, KeyPair pair) {
         Instant now = clock.instant();
         CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), pair, now);
-        int config = view.signing(SigningKey.CONFIG).used();
-        Bytes signer = view.publicKey(SigningRules.nameOf(SigningKey.CONFIG, config))
+        int config = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
+        Bytes signer = view.publicKey(SigningRules.nameOf(SigningKeyType.CONFIG, config))
                 .orElseThrow(() -> new CryptoException("the state has no key that signs configurations"));
         return new RotateSigningKey(
-                SigningKey.AUTHORITY,
+                SigningKeyType.AUTHORITY,
                 generation,
                 sealing,
                 sealed,
@@ -140,11 +140,12 @@ public final class SigningKeyRotation {
      *
      * @param generation the generation of the old key
      */
-    public CompletionStage<SigningKeys> retire(Actor actor, RequestId request, SigningKey key, int generation) {
+    public CompletionStage<SigningKeyGenerations> retire(
+            Actor actor, RequestId request, SigningKeyType key, int generation) {
         return fabric.submit(actor, request, new RetireSigningKey(key, generation))
                 .thenApply(outcome -> {
                     outcome.orThrow();
-                    return fabric.view().signing(key);
+                    return fabric.view().signingKeyGenerations(key);
                 });
     }
 }

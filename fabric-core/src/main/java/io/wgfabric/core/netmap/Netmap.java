@@ -6,11 +6,11 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Dns;
-import io.wgfabric.api.Edition;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
@@ -19,10 +19,10 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.Selector;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilters;
@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
  * @param spoke the one node that it is for; null, as first written, for all
  * @param rules the rules of the access policy, with each group's members in its place; null, as first written, for
  *     none: each node lets in all others
- * @param dns null, as first written, for {@link Dns#FIRST}
+ * @param dns null, as first written, for {@link DnsSettings#DEFAULT}
  * @param gateways null while the cluster never had a gateway
  */
 public record Netmap(
@@ -76,8 +76,8 @@ public record Netmap(
         @Nullable Topology topology,
         @Nullable Spoke spoke,
         @Nullable List<AccessRule> rules,
-        @Nullable Dns dns,
-        @Nullable Gateways gateways) {
+        @Nullable DnsSettings dns,
+        @Nullable GatewaySettings gateways) {
     /**
      * The MTU that fits into an Ethernet frame over IPv6 with WireGuard's 60 bytes and to spare, as wg-quick has it.
      */
@@ -195,8 +195,8 @@ public record Netmap(
     }
 
     /** Returns the names by which nodes are found, beside their own. */
-    public Dns names() {
-        return dns == null ? Dns.FIRST : dns;
+    public DnsSettings names() {
+        return dns == null ? DnsSettings.DEFAULT : dns;
     }
 
     /** Whether the keys of any node are being rotated. */
@@ -228,7 +228,7 @@ public record Netmap(
             NodeEndpoints endpoints,
             Instant joined,
             @Nullable String api,
-            @Nullable Rotation rotation,
+            @Nullable KeyRotation rotation,
             @Nullable Boolean hub,
             @Nullable List<Prefix> routes,
             @Nullable SortedSet<String> tags,
@@ -254,7 +254,7 @@ public record Netmap(
                 NodeEndpoints endpoints,
                 Instant joined,
                 @Nullable String api,
-                @Nullable Rotation rotation,
+                @Nullable KeyRotation rotation,
                 @Nullable Boolean hub,
                 @Nullable List<Prefix> routes) {
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
@@ -270,7 +270,7 @@ public record Netmap(
                 NodeEndpoints endpoints,
                 Instant joined,
                 @Nullable String api,
-                @Nullable Rotation rotation) {
+                @Nullable KeyRotation rotation) {
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
         }
 
@@ -291,10 +291,12 @@ public record Netmap(
                     node.joined().truncatedTo(ChronoUnit.MILLIS),
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
-                    node.routes().isBypassed() ? Boolean.FALSE : node.routes().hub(),
-                    node.routes().carried().isEmpty() ? null : node.routes().carried(),
+                    node.routing().isBypassed() ? Boolean.FALSE : node.routing().hub(),
+                    node.routing().activeRoutes().isEmpty()
+                            ? null
+                            : node.routing().activeRoutes(),
                     tags,
-                    node.routes().gateway());
+                    node.routing().gateway());
         }
 
         public boolean isDevice() {
@@ -332,7 +334,7 @@ public record Netmap(
 
         /** Whether pairs with this node belong on the spare plane. */
         public boolean isOut() {
-            return rotation != null && rotation.isOut();
+            return rotation != null && rotation.isOnSpare();
         }
 
         /** Whether pairs with this node need the spare plane at all. */
@@ -358,7 +360,7 @@ public record Netmap(
     /** Returns the tags that the access policy names; nobody is told of others. */
     static Set<String> tagged(Cluster cluster) {
         return cluster.accessPolicy().stream()
-                .flatMap(policy -> policy.resolved().stream())
+                .flatMap(policy -> policy.expandedRules().stream())
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
                 .filter(selector -> selector.kind() == Selector.Kind.TAG)
                 .map(Selector::value)
@@ -366,7 +368,7 @@ public record Netmap(
     }
 
     static Netmap of(Cluster cluster, FabricView view, List<Member> members) {
-        int oldest = view.signing(SigningKey.CONFIG).oldest();
+        int oldest = view.signingKeyGenerations(SigningKeyType.CONFIG).oldest();
         return new Netmap(
                 cluster.id(),
                 cluster.epoch(),
@@ -375,13 +377,13 @@ public record Netmap(
                 cluster.pools(),
                 members,
                 oldest == 1 ? null : oldest,
-                view.signing(SigningKey.AUTHORITY).newest() == 1 ? null : authorities(view),
-                cluster.meshPolicy().topology() == Topology.MESH
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : authorities(view),
+                cluster.meshSettings().topology() == Topology.MESH
                         ? null
-                        : cluster.meshPolicy().topology(),
+                        : cluster.meshSettings().topology(),
                 null,
-                cluster.accessPolicy().map(AccessPolicy::resolved).orElse(null),
-                cluster.dns().equals(Dns.FIRST) ? null : cluster.dns(),
+                cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
+                cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
                 cluster.gateways());
     }
 
@@ -392,14 +394,14 @@ public record Netmap(
      */
     public static List<AuthorityCertificate> authorities(FabricView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
-        SigningKeys keys = view.signing(SigningKey.AUTHORITY);
+        SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         AuthorityCertificate oldest = new AuthorityCertificate(keys.oldest(), cluster.caCertificate(), null);
-        if (keys.isAtRest()) {
+        if (keys.isStable()) {
             return List.of(oldest);
         }
         AuthorityCertificate next = new AuthorityCertificate(
                 keys.newest(),
-                published(view, SigningRules.nameOf(SigningKey.AUTHORITY, keys.newest())),
+                published(view, SigningRules.nameOf(SigningKeyType.AUTHORITY, keys.newest())),
                 published(view, SigningRules.crossOf(keys.newest())));
         return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
     }
@@ -410,8 +412,8 @@ public record Netmap(
     }
 
     /** Returns the edition, which tells an older configuration from a newer one. */
-    public Edition edition() {
-        return new Edition(epoch, revision);
+    public StateVersion edition() {
+        return new StateVersion(epoch, revision);
     }
 
     /** Returns all but the members and the revision: it changes seldom, while members come and go. */

@@ -2,9 +2,9 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ public record NetmapDelta(
     public NetmapDelta {
         Objects.requireNonNull(cluster);
         Objects.requireNonNull(digest);
-        var unused = new Edition(epoch, revision); // throws if there is no such edition
+        var unused = new StateVersion(epoch, revision); // throws if there is no such edition
         if (!previous.isBefore(revision)) {
             throw new IllegalArgumentException("a delta leads to a later revision");
         }
@@ -56,8 +56,8 @@ public record NetmapDelta(
         return removed == null ? List.of() : removed;
     }
 
-    public Edition edition() {
-        return new Edition(epoch, revision);
+    public StateVersion edition() {
+        return new StateVersion(epoch, revision);
     }
 
     /** Returns the delta that leads from one to the other, a later one of the same cluster and epoch. */

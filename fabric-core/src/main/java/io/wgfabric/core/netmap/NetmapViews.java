@@ -2,11 +2,11 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.PacketFilters;
@@ -63,7 +63,7 @@ public final class NetmapViews {
             if (isShown(node)) {
                 shown.add(Member.of(node, tagged));
             } else {
-                behind.addAll(node.routes().carried());
+                behind.addAll(node.routing().activeRoutes());
             }
         }
         behind.removeIf(route -> route.length() == 0);
@@ -91,7 +91,7 @@ public final class NetmapViews {
 
     private static boolean isHubbed(FabricView view) {
         return view.cluster()
-                .map(Cluster::meshPolicy)
+                .map(Cluster::meshSettings)
                 .filter(mesh -> mesh.topology() == Topology.HUB)
                 .isPresent();
     }
@@ -101,7 +101,7 @@ public final class NetmapViews {
         return node.isHub() || node.isManager() || node.isDevice();
     }
 
-    public Edition edition() {
+    public StateVersion edition() {
         return header.edition();
     }
 
@@ -116,7 +116,7 @@ public final class NetmapViews {
         members.sort(Comparator.comparing(Member::id));
         List<FilterRule> filter = filters == null
                 ? null
-                : filters.of(Party.of(self), self.routes().carried());
+                : filters.of(Party.of(self), self.routing().activeRoutes());
         return header.with(header.revision(), members, new Netmap.Spoke(node, routes, filter));
     }
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,7 +105,7 @@ public final class PublishedNetmap {
         return newest.netmap();
     }
 
-    public Edition edition() {
+    public StateVersion edition() {
         return netmap().edition();
     }
 
@@ -133,7 +133,7 @@ public final class PublishedNetmap {
      *
      * @return null if nothing that is kept does, or there is nothing newer
      */
-    public @Nullable Delta after(Edition have) {
+    public @Nullable Delta after(StateVersion have) {
         List<Delta> missed = since(have);
         return missed.isEmpty() ? null : missed.get(0);
     }
@@ -144,7 +144,7 @@ public final class PublishedNetmap {
      *
      * @return nothing if what is kept does not lead there, or there is nothing newer
      */
-    public List<Delta> since(Edition have) {
+    public List<Delta> since(StateVersion have) {
         if (have.epoch() != netmap().epoch()) {
             return List.of();
         }
@@ -168,7 +168,7 @@ public final class PublishedNetmap {
         if (!revision.isBefore(netmap().revision())) {
             return Optional.of(digest());
         }
-        Delta next = after(new Edition(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1))));
+        Delta next = after(new StateVersion(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1))));
         return next != null && next.revision().equals(revision) ? Optional.of(next.digest()) : Optional.empty();
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.Edition;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Records;
 import io.wgfabric.core.crypto.CryptoException;
 import java.util.List;
@@ -24,24 +24,24 @@ public record SignedNetmap(String base, List<String> deltas) {
     /**
      * Returns the newest edition that its deltas speak of; nobody has looked whether they are to be believed.
      *
-     * @return {@link Edition#NONE} if there is none
+     * @return {@link StateVersion#NONE} if there is none
      */
-    public Edition claimed() {
-        Edition newest = Edition.NONE;
+    public StateVersion claimed() {
+        StateVersion newest = StateVersion.NONE;
         for (String line : deltas) {
-            Edition claimed = claimed(line);
+            StateVersion claimed = claimed(line);
             newest = newest.isBefore(claimed) ? claimed : newest;
         }
         return newest;
     }
 
-    private static Edition claimed(String line) {
+    private static StateVersion claimed(String line) {
         try {
             return Records.read(SignedDelta.parse(line).payload(), NetmapDelta.class)
                     .edition();
         } catch (CryptoException | JacksonException e) {
             // A damaged line says nothing.
-            return Edition.NONE;
+            return StateVersion.NONE;
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Edition;
+import io.wgfabric.api.StateVersion;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
@@ -40,7 +40,7 @@ public final class VerifiedNetmap {
         return digested.netmap();
     }
 
-    public Edition edition() {
+    public StateVersion edition() {
         return netmap().edition();
     }
 

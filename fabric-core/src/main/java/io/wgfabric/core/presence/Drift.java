@@ -1,8 +1,8 @@
 package io.wgfabric.core.presence;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.wire.Heartbeat;
@@ -41,7 +41,7 @@ public final class Drift {
     private record Difference(Instant since, String what, boolean said) {}
 
     /** @param since the time when it was first published here */
-    private record Known(Edition edition, Instant since) {}
+    private record Known(StateVersion edition, Instant since) {}
 
     /** The editions that were published lately. Thread-safe. */
     private static final class History {
@@ -49,7 +49,7 @@ public final class Drift {
         private final Deque<Known> known = new ArrayDeque<>();
 
         /** Returns the edition that every node should have by now. */
-        synchronized Edition due(Edition newest, Instant now) {
+        synchronized StateVersion due(StateVersion newest, Instant now) {
             Known last = known.peekLast();
             if (last == null || last.edition().isBefore(newest)) {
                 known.addLast(new Known(newest, now));
@@ -59,7 +59,7 @@ public final class Drift {
                 oldest = known.removeFirst();
             }
             known.addFirst(oldest);
-            return oldest.since().plus(GRACE).isAfter(now) ? Edition.NONE : oldest.edition();
+            return oldest.since().plus(GRACE).isAfter(now) ? StateVersion.NONE : oldest.edition();
         }
     }
 
@@ -81,10 +81,15 @@ public final class Drift {
      * @param state the state that {@code published} is known to agree with
      */
     public void heard(
-            NodeId node, Heartbeat heartbeat, boolean direct, PublishedNetmap published, Edition state, Instant now) {
+            NodeId node,
+            Heartbeat heartbeat,
+            boolean direct,
+            PublishedNetmap published,
+            StateVersion state,
+            Instant now) {
         Netmap.Spoke spoke = published.netmap().spoke();
         History history = spoke == null ? whole : spokes.computeIfAbsent(spoke.receiver(), id -> new History());
-        Edition due = history.due(published.edition(), now);
+        StateVersion due = history.due(published.edition(), now);
         Source source = new Source(node, direct);
         if (direct) {
             count(node, heartbeat.refused());
@@ -94,7 +99,7 @@ public final class Drift {
             differences.remove(source);
             return;
         }
-        Edition has = new Edition(heartbeat.epoch(), heartbeat.applied());
+        StateVersion has = new StateVersion(heartbeat.epoch(), heartbeat.applied());
         if (state.isBefore(has)) {
             // This manager lags behind, and cannot tell whether the node is right.
             return;

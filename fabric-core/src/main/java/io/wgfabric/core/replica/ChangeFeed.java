@@ -2,7 +2,7 @@ package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Changes;
+import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
@@ -23,13 +23,13 @@ final class ChangeFeed {
     private ChangeFeed() {}
 
     /** Returns what follows a cursor; empty while this state has nothing newer. */
-    static Optional<Changes> after(State state, Cursor cursor) {
+    static Optional<ChangeBatch> after(State state, Cursor cursor) {
         FabricView view = new StateView(state);
         AuditChain chain = state.audit();
-        long epoch = view.edition().epoch();
+        long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
         if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
-            return Optional.of(new Changes(List.of(), new Cursor(epoch, chain.count()), true));
+            return Optional.of(new ChangeBatch(List.of(), new Cursor(epoch, chain.count()), true));
         }
         if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
             return Optional.empty();
@@ -39,7 +39,7 @@ final class ChangeFeed {
                 .filter(entry -> entry.outcome().equals("accepted"))
                 .flatMap(entry -> events(entry, view))
                 .toList();
-        return Optional.of(new Changes(events, new Cursor(epoch, last), false));
+        return Optional.of(new ChangeBatch(events, new Cursor(epoch, last), false));
     }
 
     private static Stream<Event> events(AuditEntry entry, FabricView view) {

@@ -1,7 +1,8 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Actor;
-import io.wgfabric.api.Changes;
+import io.wgfabric.api.Authorizer;
+import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Cursor;
@@ -12,7 +13,6 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Rights;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.log.Log;
@@ -85,7 +85,7 @@ public final class ReplicatedFabric implements Fabric {
     private volatile State state = State.empty();
     private volatile @Nullable State checkpoint;
     private volatile @Nullable Throwable halted;
-    private volatile @Nullable Rights rights;
+    private volatile @Nullable Authorizer rights;
     private volatile boolean closed;
     private volatile BiConsumer<String, byte[]> datagrams = (sender, datagram) -> {};
 
@@ -188,8 +188,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appends) {
-        Rights asked = rights;
-        Rights.Attempt attempt = asked == null ? null : CommandRegistry.attempt(view(), actor, command);
+        Authorizer asked = rights;
+        Authorizer.AuthorizationRequest attempt =
+                asked == null ? null : CommandRegistry.attempt(view(), actor, command);
         if (asked == null || attempt == null) {
             return propose(actor, request, command, appends);
         }
@@ -209,7 +210,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /** Asks these rights from now on, before this process proposes a command. */
-    public void ask(Rights application) {
+    public void ask(Authorizer application) {
         rights = application;
     }
 
@@ -328,8 +329,8 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     @Override
-    public CompletableFuture<Changes> changesAfter(Cursor cursor) {
-        CompletableFuture<Changes> changes = new CompletableFuture<>();
+    public CompletableFuture<ChangeBatch> changesAfter(Cursor cursor) {
+        CompletableFuture<ChangeBatch> changes = new CompletableFuture<>();
         Runnable look = () -> {
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
             if (closed) {

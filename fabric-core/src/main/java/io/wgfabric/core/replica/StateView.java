@@ -1,7 +1,7 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressUse;
+import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
@@ -12,12 +12,12 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.PoolUse;
+import io.wgfabric.api.PoolUsage;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.Sealing;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Codec;
@@ -78,21 +78,21 @@ public record StateView(State state) implements FabricView {
     }
 
     @Override
-    public List<PoolUse> pools() {
+    public List<PoolUsage> pools() {
         return state.addresses().pools().stream()
                 .map(pool -> state.addresses().use(pool))
                 .toList();
     }
 
     @Override
-    public Optional<AddressUse> address(Address address) {
+    public Optional<AddressStatus> address(Address address) {
         return state.addresses().mayGive(address)
                 ? Optional.of(state.addresses().use(address, state.time()))
                 : Optional.empty();
     }
 
     @Override
-    public List<AddressUse> addresses(@Nullable Address after, int limit) {
+    public List<AddressStatus> addresses(@Nullable Address after, int limit) {
         return state.addresses().after(after, limit).stream()
                 .map(address -> state.addresses().use(address, state.time()))
                 .toList();
@@ -116,7 +116,7 @@ public record StateView(State state) implements FabricView {
     }
 
     private boolean isShown(RemovedNode removed) {
-        return removed.removed().plus(Limits.REMOVED_NODES_FOR).isAfter(state.time());
+        return removed.removed().plus(Limits.TOMBSTONE_RETENTION).isAfter(state.time());
     }
 
     @Override
@@ -145,13 +145,13 @@ public record StateView(State state) implements FabricView {
     }
 
     @Override
-    public Sealing sealing() {
+    public SealingKeyState sealingKeyState() {
         return state.keyring().sealing();
     }
 
     @Override
-    public SigningKeys signing(SigningKey key) {
-        return state.keyring().signing().getOrDefault(key, SigningKeys.FIRST);
+    public SigningKeyGenerations signingKeyGenerations(SigningKeyType key) {
+        return state.keyring().signing().getOrDefault(key, SigningKeyGenerations.INITIAL);
     }
 
     @Override
@@ -170,7 +170,7 @@ public record StateView(State state) implements FabricView {
     }
 
     @Override
-    public List<AuditEntry> routine() {
+    public List<AuditEntry> routineAudit() {
         return List.copyOf(state.routine().entries().values());
     }
 

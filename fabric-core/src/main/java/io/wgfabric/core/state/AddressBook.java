@@ -1,11 +1,11 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressUse;
+import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.PoolUse;
+import io.wgfabric.api.PoolUsage;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.TokenId;
 import java.math.BigInteger;
@@ -164,7 +164,7 @@ public record AddressBook(
     /** Gives a free address of this family to a node; empty if every pool is exhausted. */
     public Optional<Given> give(boolean v4, NodeId node, Instant now) {
         Address found;
-        if (queue.size() > Limits.RESTED_ADDRESSES) {
+        if (queue.size() > Limits.ADDRESS_REUSE_THRESHOLD) {
             Address rested = rested(v4, now);
             found = rested == null ? fresh(v4) : rested;
         } else {
@@ -263,8 +263,8 @@ public record AddressBook(
         return pause == null || !pause.until().isAfter(now) ? null : pause;
     }
 
-    public PoolUse use(Pool pool) {
-        return new PoolUse(
+    public PoolUsage use(Pool pool) {
+        return new PoolUsage(
                 pool.prefix(), pool.size(), within(leases, pool), within(reserved, pool), within(resting, pool));
     }
 
@@ -273,21 +273,21 @@ public record AddressBook(
     }
 
     /** Returns the use of an address of a pool. */
-    public AddressUse use(Address address, Instant now) {
+    public AddressStatus use(Address address, Instant now) {
         NodeId node = leases.get(address);
         NodeName owner = reserved.get(address);
         Pause pause = pauseOf(address, now);
-        AddressUse.State state;
+        AddressStatus.State state;
         if (node != null) {
-            state = AddressUse.State.LEASED;
+            state = AddressStatus.State.LEASED;
         } else if (owner != null) {
-            state = AddressUse.State.RESERVED;
+            state = AddressStatus.State.RESERVED;
         } else if (pause != null) {
-            state = pause.token() == null ? AddressUse.State.RESTING : AddressUse.State.HELD;
+            state = pause.token() == null ? AddressStatus.State.RESTING : AddressStatus.State.HELD;
         } else {
-            state = AddressUse.State.FREE;
+            state = AddressStatus.State.FREE;
         }
-        return new AddressUse(
+        return new AddressStatus(
                 address,
                 state,
                 node,

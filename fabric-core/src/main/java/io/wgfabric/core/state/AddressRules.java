@@ -6,7 +6,7 @@ import io.wgfabric.api.Command.AddPool;
 import io.wgfabric.api.Command.ReleaseAddress;
 import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -48,11 +48,11 @@ final class AddressRules {
         }
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());
-        if (pools.size() > Limits.POOLS) {
+        if (pools.size() > Limits.MAX_POOLS) {
             return Verdict.refused(
                     command.pool(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.POOLS + " address pools, its limit");
+                    "the cluster has " + Limits.MAX_POOLS + " address pools, its limit");
         }
         String wrong = refusalOf(pools);
         if (wrong != null) {
@@ -73,8 +73,8 @@ final class AddressRules {
 
     /** Returns the reason why these pools cannot be, or null if they can. */
     static @Nullable String refusalOf(List<Prefix> pools) {
-        if (pools.isEmpty() || pools.size() > Limits.POOLS) {
-            return "a cluster has 1 to " + Limits.POOLS + " address pools";
+        if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
+            return "a cluster has 1 to " + Limits.MAX_POOLS + " address pools";
         }
         for (int i = 0; i < pools.size(); i++) {
             Prefix pool = pools.get(i);
@@ -131,11 +131,11 @@ final class AddressRules {
                     "address " + other + " is reserved for node " + name
                             + " already; drop that first with 'fabric ipam release " + other + "'");
         }
-        if (owner == null && book.reserved().size() >= Limits.RESERVATIONS) {
+        if (owner == null && book.reserved().size() >= Limits.MAX_RESERVATIONS) {
             return Verdict.refused(
                     address,
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.RESERVATIONS + " reserved addresses, its limit");
+                    "the cluster has " + Limits.MAX_RESERVATIONS + " reserved addresses, its limit");
         }
         draft.addresses = book.reserve(address, name, draft.time);
         draft.events.add(new Event.AddressReserved(address, name));
@@ -159,7 +159,7 @@ final class AddressRules {
             return Verdict.refused(address, Reason.INVALID, unusable);
         }
         NodeName owner = book.reserved().get(address);
-        if (Gateways.NAME.equals(owner) && LevelRules.isAt(draft, Levels.SITES)) {
+        if (GatewaySettings.RESERVED_NAME.equals(owner) && LevelRules.isAt(draft, Levels.SITES)) {
             return taken(address, "is that of the gateways, and stands in the files of devices");
         }
         if (owner != null) {

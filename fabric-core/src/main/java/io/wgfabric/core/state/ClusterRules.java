@@ -54,7 +54,7 @@ final class ClusterRules {
                     Reason.INVALID,
                     "the cluster is in epoch " + before.epoch() + ", so the next is not " + command.epoch());
         }
-        if (command.reason().length() > Limits.REASON_LENGTH) {
+        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
             return NodeRules.tooLong(command.survivor());
         }
         Node survivor = draft.nodes().get(command.survivor());

@@ -7,11 +7,11 @@ import static io.wgfabric.core.state.Permissions.Need.self;
 import static io.wgfabric.core.state.Permissions.Need.system;
 
 import io.wgfabric.api.Actor;
+import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Rights;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.Permissions.Need;
@@ -84,7 +84,7 @@ public final class CommandRegistry {
                     "recover-cluster/1",
                     1,
                     InternalCommand.RecoverCluster.class,
-                    c -> new Need(c.survivor(), null, false, false, Operator.Access.OPERATOR, false, true),
+                    c -> new Need(c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
                     ClusterRules::recover),
             kind(
                     "rotate-sealing-key/1",
@@ -253,7 +253,7 @@ public final class CommandRegistry {
     }
 
     /** Returns what an application's rights are asked about a command; null if they are not asked. */
-    public static Rights.@Nullable Attempt attempt(FabricView view, Actor actor, Command command) {
+    public static Authorizer.@Nullable AuthorizationRequest attempt(FabricView view, Actor actor, Command command) {
         Object subject = need(command).subject();
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM
@@ -278,7 +278,7 @@ public final class CommandRegistry {
         } else if (command instanceof InternalCommand.AddTenant tenant) {
             tags.add(tenant.tag());
         }
-        return new Rights.Attempt(actor, name(command), subject.toString(), tags);
+        return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);
     }
 
     /** Returns the stable name for the audit chain, such as {@code create-token}. */
@@ -291,7 +291,7 @@ public final class CommandRegistry {
      * Returns the cluster level from which a command may be used: below it, a manager may be one that cannot read it.
      */
     public static int requiredLevel(Command command) {
-        return Math.max(of(command).level(), command.contentLevel());
+        return Math.max(of(command).level(), command.contentFeatureLevel());
     }
 
     /** Returns the stable name and version in the log, such as {@code create-token/1}. */

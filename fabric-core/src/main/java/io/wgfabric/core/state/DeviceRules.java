@@ -4,17 +4,17 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.DeviceSpec;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeRouting;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Routing;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import java.time.Duration;
@@ -59,11 +59,11 @@ public final class DeviceRules {
         }
         for (Node node : draft.nodes().values()) {
             boolean named = command.nodes().contains(node.id());
-            if (named || node.id().equals(node.routes().gateway())) {
-                draft.changeNode(node.withRouting(node.routes().withGateway(named ? node.id() : null)));
+            if (named || node.id().equals(node.routing().gateway())) {
+                draft.changeNode(node.withRouting(node.routing().withGateway(named ? node.id() : null)));
             }
         }
-        for (Device device : command.devices()) {
+        for (DeviceSpec device : command.devices()) {
             Verdict added = add(draft, new InternalCommand.AddDevice(null, device, command.sealing()));
             if (added.rejection() != null) {
                 return added;
@@ -78,15 +78,15 @@ public final class DeviceRules {
                                 : ", " + command.devices().size() + " devices imported"));
     }
 
-    private static @Nullable Gateways shared(Draft draft) {
+    private static @Nullable GatewaySettings shared(Draft draft) {
         return draft.cluster == null ? null : draft.cluster.gateways();
     }
 
     private static @Nullable String refusalOf(Draft draft, InternalCommand.SetGateways command) {
-        if (command.nodes().size() > Limits.GATEWAYS) {
-            return "a cluster has at most " + Limits.GATEWAYS + " gateways";
+        if (command.nodes().size() > Limits.MAX_GATEWAYS) {
+            return "a cluster has at most " + Limits.MAX_GATEWAYS + " gateways";
         }
-        Gateways before = shared(draft);
+        GatewaySettings before = shared(draft);
         if (before == null || !before.key().equals(command.shared().key())) {
             // The fabric itself makes the first key alone, also if two managers try at once.
             if (command.secret() == null || (before != null && draft.actor.kind() == Actor.Kind.SYSTEM)) {
@@ -131,8 +131,8 @@ public final class DeviceRules {
     }
 
     /** Sets what the gateways share, and reserves their addresses; returns the refusal, if one is not free. */
-    private static @Nullable Verdict share(Draft draft, Gateways wanted) {
-        Gateways before = shared(draft);
+    private static @Nullable Verdict share(Draft draft, GatewaySettings wanted) {
+        GatewaySettings before = shared(draft);
         List<Address> had = before == null ? List.of() : before.addresses();
         List<Address> addresses = wanted.addresses().isEmpty() ? had : wanted.addresses();
         if (addresses.isEmpty()) {
@@ -147,18 +147,19 @@ public final class DeviceRules {
         }
         had.forEach(address -> draft.addresses = draft.addresses.unreserve(address));
         for (Address address : addresses) {
-            Verdict reserved = AddressRules.reserve(draft, new Command.ReserveAddress(address, Gateways.NAME));
+            Verdict reserved =
+                    AddressRules.reserve(draft, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
             if (reserved.rejection() != null) {
                 return reserved;
             }
         }
         draft.cluster = Objects.requireNonNull(draft.cluster)
-                .withGateways(new Gateways(wanted.key(), wanted.host(), wanted.port(), addresses));
+                .withGateways(new GatewaySettings(wanted.key(), wanted.host(), wanted.port(), addresses));
         return null;
     }
 
     static Verdict add(Draft draft, InternalCommand.AddDevice command) {
-        Device device = command.device();
+        DeviceSpec device = command.device();
         NodeId id = device.id();
         NodeKeys keys = new NodeKeys(device.key(), device.key());
         Token token = command.token() == null ? null : draft.tokens.get(command.token());
@@ -183,11 +184,11 @@ public final class DeviceRules {
                 id,
                 device.name(),
                 token == null ? device.tags() : token.tags(),
-                new Node.Origin(
+                new Node.Enrollment(
                         Role.DEVICE, List.copyOf(addresses), command.token(), draft.time, false, null, device.ttl()),
                 JoinRules.standing(draft, token),
-                new Node.Keying(keys, null, null),
-                new Node.Reach(NodeEndpoints.NONE, null, Routing.NONE.withGateway(firstGateway(draft)))));
+                new Node.KeyState(keys, null, null),
+                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(firstGateway(draft)))));
         String detail =
                 "name " + device.name() + ", addresses " + addresses + (token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
@@ -199,7 +200,7 @@ public final class DeviceRules {
 
     private static @Nullable Verdict refusalOfToken(Draft draft, InternalCommand.AddDevice command) {
         TokenId token = command.token();
-        Device device = command.device();
+        DeviceSpec device = command.device();
         boolean plain = device.routes().isEmpty() && device.addresses().isEmpty();
         if (draft.actor.kind() == Actor.Kind.TOKEN
                 && !(plain && token != null && token.text().equals(draft.actor.id()))) {
@@ -211,8 +212,8 @@ public final class DeviceRules {
         return token == null ? null : TokenRules.refusalOf(draft, token, Role.DEVICE);
     }
 
-    private static @Nullable Verdict refusalOf(Draft draft, Device device) {
-        Gateways shared = shared(draft);
+    private static @Nullable Verdict refusalOf(Draft draft, DeviceSpec device) {
+        GatewaySettings shared = shared(draft);
         if (shared == null || firstGateway(draft) == null) {
             return Verdict.refused(
                     device.id(), Reason.INVALID, "this cluster has no gateway; name one: fabric device gateways NODE");
@@ -221,19 +222,19 @@ public final class DeviceRules {
             return Verdict.refused(
                     device.id(), Reason.KEY_TAKEN, "this is the key of the gateways; give that of the device");
         }
-        if (count(draft) >= Limits.DEVICES) {
+        if (count(draft) >= Limits.MAX_DEVICES) {
             return Verdict.refused(
-                    device.id(), Reason.LIMIT_REACHED, "the cluster has " + Limits.DEVICES + " devices, its limit");
+                    device.id(), Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DEVICES + " devices, its limit");
         }
         Duration ttl = device.ttl();
-        String wrong = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.DEVICE_TTL) > 0)
-                ? "a device expires after 1 second to " + Limits.DEVICE_TTL.toDays() + " days"
+        String wrong = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+                ? "a device expires after 1 second to " + Limits.MAX_DEVICE_TTL.toDays() + " days"
                 : TokenRules.refusalOf(device.tags());
         return wrong == null ? null : Verdict.refused(device.id(), Reason.INVALID, wrong);
     }
 
     /** Gives a device the addresses that it brings; returns the refusal, if one is not free. */
-    private static @Nullable Verdict lease(Draft draft, Device device) {
+    private static @Nullable Verdict lease(Draft draft, DeviceSpec device) {
         for (Address address : device.addresses()) {
             String taken = draft.addresses.refusalOf(address, device.name(), null, draft.time);
             if (taken != null) {
@@ -265,7 +266,7 @@ public final class DeviceRules {
         for (NodeId id : command.devices()) {
             Node device = draft.nodes().get(id);
             if (device != null && device.isDevice()) {
-                draft.changeNode(device.withRouting(device.routes().withGateway(gateway.id())));
+                draft.changeNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
         return Verdict.accepted(gateway.id(), "takes over " + command.devices().size() + " devices");

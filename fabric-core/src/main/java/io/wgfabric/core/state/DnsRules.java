@@ -3,8 +3,8 @@ package io.wgfabric.core.state;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.ChangeDns;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
@@ -48,13 +48,13 @@ final class DnsRules {
                 records.add(record);
             }
         }
-        if (records.size() > Limits.DNS_RECORDS) {
+        if (records.size() > Limits.MAX_DNS_RECORDS) {
             return Verdict.refused(
-                    SUBJECT, Reason.LIMIT_REACHED, "the cluster has " + Limits.DNS_RECORDS + " records, its limit");
+                    SUBJECT, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DNS_RECORDS + " records, its limit");
         }
-        Dns dns;
+        DnsSettings dns;
         try {
-            dns = new Dns(
+            dns = new DnsSettings(
                     command.domain() == null ? cluster.dns().domain() : command.domain(),
                     records,
                     cluster.dns().upstreams());
@@ -71,12 +71,13 @@ final class DnsRules {
 
     static Verdict setUpstream(Draft draft, Command.SetUpstream command) {
         Cluster cluster = Objects.requireNonNull(draft.cluster, "permissions ask for a cluster first");
-        Dns dns = cluster.dns().with(command.upstream());
-        if (dns.upstreams().size() > Limits.DNS_UPSTREAMS) {
+        DnsSettings dns = cluster.dns().withUpstream(command.upstream());
+        if (dns.upstreams().size() > Limits.MAX_DNS_UPSTREAMS) {
             return Verdict.refused(
                     SUBJECT,
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.DNS_UPSTREAMS + " private domains, its limit; see 'fabric dns list'");
+                    "the cluster has " + Limits.MAX_DNS_UPSTREAMS
+                            + " private domains, its limit; see 'fabric dns list'");
         }
         draft.cluster = cluster.withDns(dns);
         draft.events.add(new Event.DnsChanged(dns));

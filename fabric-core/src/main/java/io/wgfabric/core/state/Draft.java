@@ -14,9 +14,9 @@ import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.Sealing;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import java.time.Instant;
@@ -40,8 +40,8 @@ final class Draft {
 
     TreePMap<String, Bytes> secrets;
     TreePMap<String, Bytes> publicKeys;
-    Sealing sealing;
-    TreePMap<SigningKey, SigningKeys> signing;
+    SealingKeyState sealing;
+    TreePMap<SigningKeyType, SigningKeyGenerations> signing;
     TreePMap<OperatorId, Operator> operators;
     NodeTable members;
     TreePMap<TokenId, Token> tokens;
@@ -139,7 +139,7 @@ final class Draft {
 
     private void rememberRemoved(NodeId manager) {
         removedManagers = removedManagers.plus(manager, revision);
-        if (removedManagers.size() > Limits.REMOVED_MANAGERS) {
+        if (removedManagers.size() > Limits.MAX_REMOVED_MANAGERS) {
             removedManagers =
                     removedManagers.minus(Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue())
                             .getKey());

@@ -4,8 +4,10 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.DeviceSpec;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.NodeEndpoints;
@@ -13,14 +15,12 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +69,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param ttl how long it admits from then
      * @param uses how many joins it admits; 0 for any number
      * @param approval true if each node that joins with it waits for an operator's approval, else null; peers alone
-     * @param grace how long its ephemeral nodes may be away; null for {@link Limits#EPHEMERAL_GRACE}
+     * @param grace how long its ephemeral nodes may be away; null for {@link Limits#DEFAULT_EPHEMERAL_GRACE}
      */
     record CreateToken(
             TokenId token,
@@ -106,7 +106,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
 
         @Override
-        public int contentLevel() {
+        public int contentFeatureLevel() {
             if (role == Role.DEVICE) {
                 return 7;
             }
@@ -135,15 +135,15 @@ public sealed interface InternalCommand extends Command.Internal {
         public JoinNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(role);
-            keys.requireOfAgent(role);
+            keys.requireValidForAgent(role);
             // The machine decides which generation they are of.
-            keys = keys.of(0);
+            keys = keys.withGeneration(0);
             Objects.requireNonNull(endpoints);
         }
 
         @Override
-        public int contentLevel() {
-            return endpoints.requiredLevel();
+        public int contentFeatureLevel() {
+            return endpoints.requiredFeatureLevel();
         }
     }
 
@@ -156,13 +156,13 @@ public sealed interface InternalCommand extends Command.Internal {
         }
 
         @Override
-        public int contentLevel() {
-            return endpoints.requiredLevel();
+        public int contentFeatureLevel() {
+            return endpoints.requiredFeatureLevel();
         }
     }
 
     /** The rotating node gives the new key of a plane that carries none of its pairs. */
-    record PublishKey(NodeId node, Plane plane, PublicKey key) implements InternalCommand {
+    record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
         public PublishKey {
             Objects.requireNonNull(node);
             Objects.requireNonNull(plane);
@@ -176,7 +176,7 @@ public sealed interface InternalCommand extends Command.Internal {
      *
      * @param from the phase to end; the command is refused if another one has begun
      */
-    record AdvanceRotation(NodeId node, Rotation.Phase from, boolean abort) implements InternalCommand {
+    record AdvanceRotation(NodeId node, KeyRotation.Phase from, boolean abort) implements InternalCommand {
         public AdvanceRotation {
             Objects.requireNonNull(node);
             Objects.requireNonNull(from);
@@ -258,7 +258,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param signerOf the generation of that key; 0 for none
      */
     record RotateSigningKey(
-            SigningKey key,
+            SigningKeyType key,
             int generation,
             int sealing,
             Bytes secret,
@@ -274,20 +274,20 @@ public sealed interface InternalCommand extends Command.Internal {
         }
 
         /** Begins the rotation of a key that is no authority's. */
-        public RotateSigningKey(SigningKey key, int generation, int sealing, Bytes secret, Bytes publicKey) {
+        public RotateSigningKey(SigningKeyType key, int generation, int sealing, Bytes secret, Bytes publicKey) {
             this(key, generation, sealing, secret, publicKey, null, null, 0);
         }
     }
 
     /** Signs with the newest key from now on, since every manager knows it; the old private key is forgotten. */
-    record UseSigningKey(SigningKey key, int generation) implements InternalCommand {
+    record UseSigningKey(SigningKeyType key, int generation) implements InternalCommand {
         public UseSigningKey {
             Objects.requireNonNull(key);
         }
     }
 
     /**
-     * Switches the pre-shared keys of pairs on, with a new secret of the cluster, or off; see {@link PresharedKeys}.
+     * Switches the pre-shared keys of pairs on, with a new secret of the cluster, or off; see {@link PresharedKeyState}.
      * Does nothing if they are so already.
      *
      * @param generation the generation of the new secret, one more than that of the last; that of the present one to
@@ -319,17 +319,17 @@ public sealed interface InternalCommand extends Command.Internal {
      * is done or nothing.
      *
      * @param shared without addresses to keep those of before, or to get one from the pools
-     * @param nodes hubs, at most {@link Limits#GATEWAYS}; none to serve no device any more
+     * @param nodes hubs, at most {@link Limits#MAX_GATEWAYS}; none to serve no device any more
      * @param sealing the generation of the sealing key that all secrets here are sealed under
      * @param secret the private key, sealed; null if it stays
      */
     record SetGateways(
-            Gateways shared,
+            GatewaySettings shared,
             List<NodeId> nodes,
             int sealing,
             @Nullable Bytes secret,
             List<Prefix> pools,
-            List<Device> devices)
+            List<DeviceSpec> devices)
             implements InternalCommand {
         public SetGateways {
             Objects.requireNonNull(shared);
@@ -345,7 +345,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param token the token that admits it and gives its tags; null if an operator asks
      * @param sealing the generation of the sealing key that its pre-shared key is sealed under
      */
-    record AddDevice(@Nullable TokenId token, Device device, int sealing) implements InternalCommand {
+    record AddDevice(@Nullable TokenId token, DeviceSpec device, int sealing) implements InternalCommand {
         public AddDevice {
             Objects.requireNonNull(device);
         }

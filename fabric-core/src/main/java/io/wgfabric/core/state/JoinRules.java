@@ -2,12 +2,12 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
@@ -45,7 +45,7 @@ final class JoinRules {
                 command.node(),
                 name,
                 tags,
-                new Node.Origin(
+                new Node.Enrollment(
                         command.role(),
                         List.copyOf(addresses),
                         command.token(),
@@ -53,8 +53,8 @@ final class JoinRules {
                         token != null && token.ephemeral(),
                         token == null ? null : token.grace()),
                 standing(draft, token),
-                new Node.Keying(PresharedKeyRules.published(draft, command.keys()), null, null),
-                new Node.Reach(command.endpoints(), command.services(), null)));
+                new Node.KeyState(PresharedKeyRules.published(draft, command.keys()), null, null),
+                new Node.Connectivity(command.endpoints(), command.services(), null)));
         return Verdict.accepted(
                 command.node(),
                 "name " + name + ", role " + command.role().text() + ", addresses " + addresses
@@ -71,10 +71,10 @@ final class JoinRules {
     }
 
     /** Returns the state in which a node begins. */
-    static Node.Standing standing(Draft draft, @Nullable Token token) {
+    static Node.Status standing(Draft draft, @Nullable Token token) {
         return token != null && token.needsApproval()
-                ? new Node.Standing(Node.State.PENDING, draft.time, "waits for approval", null, draft.actor)
-                : new Node.Standing(Node.State.ACTIVE, draft.time, "joined", null, draft.actor);
+                ? new Node.Status(Node.State.PENDING, draft.time, "waits for approval", null, draft.actor)
+                : new Node.Status(Node.State.ACTIVE, draft.time, "joined", null, draft.actor);
     }
 
     private static NodeName nameOf(NodeId node, @Nullable NodeName asked) {
@@ -113,11 +113,11 @@ final class JoinRules {
             return taken;
         }
         if (command.role() == Role.MGMT
-                && draft.nodes().values().stream().filter(Node::isManager).count() >= Limits.MANAGERS) {
+                && draft.nodes().values().stream().filter(Node::isManager).count() >= Limits.MAX_MANAGERS) {
             return Verdict.refused(
                     command.node(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MANAGERS + " managers, its limit; remove one first");
+                    "the cluster has " + Limits.MAX_MANAGERS + " managers, its limit; remove one first");
         }
         return null;
     }
@@ -131,8 +131,8 @@ final class JoinRules {
         if (named != null) {
             return named;
         }
-        for (Plane plane : Plane.values()) {
-            NodeId holder = draft.holderOf(keys.on(plane));
+        for (InterfaceSlot plane : InterfaceSlot.values()) {
+            NodeId holder = draft.holderOf(keys.key(plane));
             if (holder != null) {
                 return Verdict.refused(
                         node,
@@ -140,8 +140,9 @@ final class JoinRules {
                         "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
             }
         }
-        if (draft.nodes().size() >= Limits.NODES) {
-            return Verdict.refused(node, Reason.LIMIT_REACHED, "the cluster has " + Limits.NODES + " nodes, its limit");
+        if (draft.nodes().size() >= Limits.MAX_NODES) {
+            return Verdict.refused(
+                    node, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_NODES + " nodes, its limit");
         }
         return null;
     }

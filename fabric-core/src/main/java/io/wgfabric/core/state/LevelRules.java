@@ -41,14 +41,14 @@ final class LevelRules {
     /** Returns the refusal of a manager whose services do not let it be in the cluster, or null if they do. */
     static @Nullable Verdict refusalOf(Draft draft, Object subject, @Nullable ManagerServices services) {
         Cluster cluster = draft.cluster;
-        if (cluster == null || services == null || services.supports() >= cluster.level()) {
+        if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
         return Verdict.refused(
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 "the cluster is at level " + cluster.level() + ", and this manager's software knows no level above "
-                        + services.supports() + "; install a newer version");
+                        + services.maxFeatureLevel() + "; install a newer version");
     }
 
     static Verdict raise(Draft draft, InternalCommand.RaiseLevel command) {
@@ -73,7 +73,7 @@ final class LevelRules {
 
     private static List<String> below(Draft draft, int level) {
         return draft.nodes().values().stream()
-                .filter(node -> node.services() != null && node.services().supports() < level)
+                .filter(node -> node.services() != null && node.services().maxFeatureLevel() < level)
                 .map(node -> node.name().text())
                 .toList();
     }

@@ -63,7 +63,7 @@ public final class Machine {
         boolean routine = fair && isRoutine(envelope.actor(), envelope.command(), rejection != null);
         AuditChain grown = (routine ? state.routine() : state.audit())
                 .append(
-                        routine ? Limits.ROUTINE_ENTRIES : Limits.AUDIT_ENTRIES,
+                        routine ? Limits.MAX_ROUTINE_AUDIT_ENTRIES : Limits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 draft.revision,

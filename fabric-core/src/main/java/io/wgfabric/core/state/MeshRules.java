@@ -8,9 +8,9 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeRouting;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Routing;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ final class MeshRules {
                     Reason.INVALID,
                     "in a mesh the tenants would see each other; take their rules out of the access policy first");
         }
-        draft.cluster = cluster.withMesh(command.policy());
+        draft.cluster = cluster.withMeshSettings(command.policy());
         draft.events.add(new Event.MeshPolicySet(command.policy()));
         return Verdict.accepted(
                 "mesh",
@@ -74,7 +74,7 @@ final class MeshRules {
                     Reason.INVALID,
                     "node " + node.name() + " offers no address at which others reach it; a hub needs one");
         }
-        if (command.hub() && LevelRules.isAt(draft, Levels.FAIR) && !isWilling(draft, node, node.routes())) {
+        if (command.hub() && LevelRules.isAt(draft, Levels.FAIR) && !isWilling(draft, node, node.routing())) {
             return Verdict.refused(
                     node.id(),
                     Reason.INVALID,
@@ -84,7 +84,7 @@ final class MeshRules {
         if (!command.hub() && isLastHub(draft, node)) {
             return lastHub(node);
         }
-        draft.changeNode(node.withRouting(node.routes().withHub(command.hub())));
+        draft.changeNode(node.withRouting(node.routing().withHub(command.hub())));
         return Verdict.accepted(node.id(), command.hub() ? "is a hub" : "is no hub");
     }
 
@@ -93,7 +93,7 @@ final class MeshRules {
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
-        draft.changeNode(node.withRouting(node.routes().withBypassed(command.bypassed())));
+        draft.changeNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
         return Verdict.accepted(
                 node.id(),
                 command.bypassed() ? "its agent is silent, so spokes use other hubs" : "spokes may use it again");
@@ -110,7 +110,7 @@ final class MeshRules {
      * Whether a node's own administrator lets it forward between others: one who offers a pool does, and one who runs a
      * manager.
      */
-    private static boolean isWilling(Draft draft, Node node, Routing routes) {
+    private static boolean isWilling(Draft draft, Node node, NodeRouting routes) {
         return node.isManager()
                 || pools(draft).stream().anyMatch(pool -> routes.offered().contains(pool));
     }
@@ -122,7 +122,7 @@ final class MeshRules {
     private static boolean isLastHub(Draft draft, Node node) {
         Cluster cluster = draft.cluster;
         return cluster != null
-                && cluster.meshPolicy().topology() == Topology.HUB
+                && cluster.meshSettings().topology() == Topology.HUB
                 && isHub(node)
                 && draft.nodes().values().stream().filter(MeshRules::isHub).count() == 1;
     }
@@ -140,8 +140,8 @@ final class MeshRules {
         if (wrong != null) {
             return Verdict.refused(node.id(), Reason.INVALID, wrong);
         }
-        Routing routes = node.routes().withOffered(command.networks());
-        boolean gaveUp = isWilling(draft, node, node.routes()) && !isWilling(draft, node, routes);
+        NodeRouting routes = node.routing().withAdvertised(command.networks());
+        boolean gaveUp = isWilling(draft, node, node.routing()) && !isWilling(draft, node, routes);
         if (gaveUp && isLastHub(draft, node)) {
             return lastHub(node);
         }
@@ -150,8 +150,8 @@ final class MeshRules {
     }
 
     private static @Nullable String refusalOf(Draft draft, List<Prefix> networks) {
-        if (networks.size() > Limits.ROUTES) {
-            return "a node forwards to at most " + Limits.ROUTES + " networks";
+        if (networks.size() > Limits.MAX_ROUTES) {
+            return "a node forwards to at most " + Limits.MAX_ROUTES + " networks";
         }
         if (new TreeSet<>(networks).size() < networks.size()) {
             return "a network is named twice";
@@ -193,7 +193,7 @@ final class MeshRules {
             if (wrong != null) {
                 return Verdict.refused(node.id(), Reason.INVALID, wrong);
             }
-            node = node.withRouting(node.routes().withOffered(command.networks()));
+            node = node.withRouting(node.routing().withAdvertised(command.networks()));
         }
         List<Prefix> standby = new ArrayList<>();
         for (Prefix network : command.networks()) {
@@ -204,14 +204,14 @@ final class MeshRules {
                         network + " is the fabric itself; to have " + node.name()
                                 + " forward there for others: fabric node hub " + node.name());
             }
-            if (!node.routes().offered().contains(network)) {
+            if (!node.routing().offered().contains(network)) {
                 return Verdict.refused(
                         node.id(),
                         Reason.INVALID,
                         "node " + node.name() + " does not offer " + network + "; it offers "
-                                + node.routes().offered());
+                                + node.routing().offered());
             }
-            if (network.length() == 0 || node.routes().approved().contains(network)) {
+            if (network.length() == 0 || node.routing().approved().contains(network)) {
                 // There may be many exit nodes, since each machine chooses one for itself.
                 continue;
             }
@@ -222,14 +222,14 @@ final class MeshRules {
                 if (overlap != null) {
                     return Verdict.refused(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }
-                if (other.routes().carried().contains(network)) {
+                if (other.routing().activeRoutes().contains(network)) {
                     standby.add(network);
                 }
             }
         }
-        Routing routes = node.routes().withApproved(command.networks());
+        NodeRouting routes = node.routing().withApproved(command.networks());
         for (Prefix network : standby) {
-            routes = routes.carrying(network, false);
+            routes = routes.withActiveRoute(network, false);
         }
         draft.changeNode(node.withRouting(routes));
         return Verdict.accepted(node.id(), "routes " + command.networks());
@@ -237,7 +237,7 @@ final class MeshRules {
 
     /** Returns why a network cannot be approved beside those of another node; null if it can. */
     private static @Nullable String overlap(Draft draft, Prefix network, Node other) {
-        List<Prefix> approved = other.routes().approved();
+        List<Prefix> approved = other.routing().approved();
         if (!LevelRules.isAt(draft, Levels.SITES)) {
             return approved.contains(network) ? network + " is routed through node " + other.id() + " already" : null;
         }
@@ -254,11 +254,11 @@ final class MeshRules {
      * configuration is not routed into the fabric, and its packets would leave in the clear.
      */
     static void handOver(Draft draft, Node going) {
-        for (Prefix network : going.routes().carried()) {
+        for (Prefix network : going.routing().activeRoutes()) {
             draft.nodes().values().stream()
                     .filter(node -> node.isActive()
-                            && node.routes().approved().contains(network)
-                            && !node.routes().carried().contains(network))
+                            && node.routing().approved().contains(network)
+                            && !node.routing().activeRoutes().contains(network))
                     .findFirst()
                     .ifPresent(standby -> use(draft, new InternalCommand.UseRouter(standby.id(), network)));
         }
@@ -270,14 +270,14 @@ final class MeshRules {
         if (node == null
                 || !node.isActive()
                 || network.length() == 0
-                || !node.routes().approved().contains(network)) {
+                || !node.routing().approved().contains(network)) {
             return Verdict.refused(
                     command.node(), Reason.NODE_WRONG_STATE, "this node does not stand by for " + network);
         }
         for (Node router : draft.nodes().values()) {
-            if (router.routes().approved().contains(network)) {
+            if (router.routing().approved().contains(network)) {
                 draft.changeNode(router.withRouting(
-                        router.routes().carrying(network, router.id().equals(node.id()))));
+                        router.routing().withActiveRoute(network, router.id().equals(node.id()))));
             }
         }
         return Verdict.accepted(node.id(), "carries " + network);
@@ -286,7 +286,7 @@ final class MeshRules {
     /** Returns the approved network that a new pool would overlap with, or null. */
     static @Nullable Prefix overlapping(Draft draft, Prefix pool) {
         for (Node node : draft.nodes().values()) {
-            for (Prefix network : node.routes().approved()) {
+            for (Prefix network : node.routing().approved()) {
                 if (network.length() > 0 && network.overlaps(pool)) {
                     return network;
                 }

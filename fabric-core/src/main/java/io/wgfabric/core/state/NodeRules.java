@@ -5,7 +5,7 @@ import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -37,7 +37,7 @@ final class NodeRules {
         if (tooOld != null) {
             return tooOld;
         }
-        draft.changeNode(node.withReach(command.endpoints(), command.services()));
+        draft.changeNode(node.withEndpoints(command.endpoints(), command.services()));
         return Verdict.accepted(node.id(), "endpoints " + command.endpoints().addresses());
     }
 
@@ -46,7 +46,7 @@ final class NodeRules {
         if (node == null) {
             return unknown(command.node());
         }
-        if (command.reason().length() > Limits.REASON_LENGTH) {
+        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
             return tooLong(node.id());
         }
         if (isLastActiveManager(draft, node)) {
@@ -126,7 +126,7 @@ final class NodeRules {
             return Verdict.refused(
                     node, Reason.INVALID, "the name " + name + " reads like a node's id; choose another");
         }
-        if (name.equals(Gateways.NAME) && LevelRules.isAt(draft, Levels.SITES)) {
+        if (name.equals(GatewaySettings.RESERVED_NAME) && LevelRules.isAt(draft, Levels.SITES)) {
             return Verdict.refused(
                     node, Reason.NAME_TAKEN, "the name " + name + " is the fabric's own; choose another");
         }
@@ -175,6 +175,7 @@ final class NodeRules {
     }
 
     static Verdict tooLong(NodeId node) {
-        return Verdict.refused(node, Reason.INVALID, "a reason has at most " + Limits.REASON_LENGTH + " characters");
+        return Verdict.refused(
+                node, Reason.INVALID, "a reason has at most " + Limits.MAX_REASON_LENGTH + " characters");
     }
 }

@@ -7,7 +7,7 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Rejection.Reason;
 import java.util.Objects;
 
@@ -21,7 +21,7 @@ final class OperatorRules {
             return Verdict.refused(
                     operator.id(),
                     Reason.INVALID,
-                    "an operator's name is 1 to " + Limits.TAG_LENGTH + " printable characters without spaces");
+                    "an operator's name is 1 to " + Limits.MAX_TAG_LENGTH + " printable characters without spaces");
         }
         if (draft.operators.containsKey(operator.id())) {
             return Verdict.refused(
@@ -33,11 +33,11 @@ final class OperatorRules {
                     Reason.OPERATOR_EXISTS,
                     "there is an operator " + operator.name() + "; choose another name, or revoke that one first");
         }
-        if (draft.operators.size() >= Limits.OPERATORS) {
+        if (draft.operators.size() >= Limits.MAX_OPERATORS) {
             return Verdict.refused(
                     operator.id(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.OPERATORS + " operators, its limit; revoke one first");
+                    "the cluster has " + Limits.MAX_OPERATORS + " operators, its limit; revoke one first");
         }
         draft.operators = draft.operators.plus(operator.id(), operator);
         draft.events.add(new Event.OperatorCreated(operator.id()));
@@ -62,9 +62,9 @@ final class OperatorRules {
                     Reason.OPERATOR_UNKNOWN,
                     "no operator " + command.operator() + "; see 'fabric operator list'");
         }
-        boolean lastAdmin = operator.access() == Access.ADMIN
+        boolean lastAdmin = operator.access() == AccessLevel.ADMIN
                 && draft.operators.values().stream()
-                                .filter(other -> other.access() == Access.ADMIN)
+                                .filter(other -> other.access() == AccessLevel.ADMIN)
                                 .count()
                         == 1;
         if (lastAdmin) {

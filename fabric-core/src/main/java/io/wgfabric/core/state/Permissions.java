@@ -6,7 +6,7 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
@@ -29,7 +29,7 @@ final class Permissions {
     /**
      * The subject of a command, and what it takes to ask for it.
      *
-     * @param access the least access that an operator needs; managers have that of {@link Access#OPERATOR}
+     * @param access the least access that an operator needs; managers have that of {@link AccessLevel#OPERATOR}
      * @param managers whether managers may ask for it whatever an operator needs
      */
     record Need(
@@ -37,11 +37,11 @@ final class Permissions {
             @Nullable NodeId self,
             boolean operators,
             boolean tokens,
-            Access access,
+            AccessLevel access,
             boolean managers,
             boolean systemAlone) {
         Need(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
-            this(subject, self, operators, tokens, Access.OPERATOR, operators, false);
+            this(subject, self, operators, tokens, AccessLevel.OPERATOR, operators, false);
         }
 
         static Need system(Object subject) {
@@ -53,7 +53,7 @@ final class Permissions {
         }
 
         static Need admins(Object subject) {
-            return new Need(subject, null, true, false, Access.ADMIN, false, false);
+            return new Need(subject, null, true, false, AccessLevel.ADMIN, false, false);
         }
 
         static Need operatorsOrSelf(NodeId node) {
@@ -69,7 +69,7 @@ final class Permissions {
         }
 
         Need ofAdmins() {
-            return new Need(subject, self, operators, tokens, Access.ADMIN, managers, systemAlone);
+            return new Need(subject, self, operators, tokens, AccessLevel.ADMIN, managers, systemAlone);
         }
     }
 
@@ -131,16 +131,16 @@ final class Permissions {
         return need.self() != null && need.self().text().equals(actor.id());
     }
 
-    private static boolean isOperator(Draft draft, String id, Access least) {
+    private static boolean isOperator(Draft draft, String id, AccessLevel least) {
         Operator operator = OperatorId.isValid(id) ? draft.operators.get(new OperatorId(id)) : null;
         return operator != null && operator.access().compareTo(least) >= 0;
     }
 
     /** The state knows no persons, so it believes the manager that has checked the provider's token. */
-    private static boolean isPerson(Draft draft, String id, Access least) {
+    private static boolean isPerson(Draft draft, String id, AccessLevel least) {
         return draft.cluster != null
                 && draft.cluster.provider() != null
-                && Stream.of(Access.values())
+                && Stream.of(AccessLevel.values())
                         .anyMatch(access -> access.compareTo(least) >= 0 && id.startsWith(access.text() + ":"));
     }
 

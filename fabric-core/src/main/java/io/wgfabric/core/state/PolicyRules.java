@@ -23,14 +23,14 @@ final class PolicyRules {
             throw new IllegalStateException("permissions ask for a cluster first");
         }
         AccessPolicy policy = command.policy();
-        Optional<String> problem = policy == null ? Optional.empty() : policy.problem();
+        Optional<String> problem = policy == null ? Optional.empty() : policy.validationError();
         if (problem.isPresent()) {
             return Verdict.refused(SUBJECT, Reason.INVALID, problem.get());
         }
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
         versions.add(new PolicyVersion(number, draft.time, draft.actor, policy));
-        if (versions.size() > Limits.POLICY_VERSIONS) {
+        if (versions.size() > Limits.MAX_POLICY_VERSIONS) {
             versions.remove(0);
         }
         draft.cluster = cluster.withPolicies(List.copyOf(versions));

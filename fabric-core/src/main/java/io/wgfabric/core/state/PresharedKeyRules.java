@@ -3,16 +3,16 @@ package io.wgfabric.core.state;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
 
 /**
- * The secrets that pre-shared keys are derived from, by generation ({@link PresharedKeys}). One is kept as long as it
+ * The secrets that pre-shared keys are derived from, by generation ({@link PresharedKeyState}). One is kept as long as it
  * is in force or any key carries it.
  */
 public final class PresharedKeyRules {
@@ -34,7 +34,7 @@ public final class PresharedKeyRules {
         if (cluster == null) {
             throw new IllegalStateException("permissions ask for a cluster first");
         }
-        PresharedKeys now = cluster.presharedKeys();
+        PresharedKeyState now = cluster.presharedKeys();
         Bytes secret = command.secret();
         boolean on = secret != null;
         if (on == now.on()) {
@@ -58,7 +58,7 @@ public final class PresharedKeyRules {
             }
             draft.secrets = draft.secrets.plus(nameOf(wanted), secret);
         }
-        PresharedKeys keys = new PresharedKeys(wanted, on);
+        PresharedKeyState keys = new PresharedKeyState(wanted, on);
         draft.cluster = cluster.withPresharedKeys(keys);
         dropUnused(draft);
         draft.events.add(new Event.PresharedKeysSet(keys));
@@ -67,12 +67,12 @@ public final class PresharedKeyRules {
 
     /** Returns the keys of a node that joins now, whatever it says of their generation. */
     static NodeKeys published(Draft draft, NodeKeys keys) {
-        return keys.of(inForce(draft));
+        return keys.withGeneration(inForce(draft));
     }
 
     /** Returns the generation that a key gets if it is published now. */
     static int inForce(Draft draft) {
-        return draft.cluster == null ? 0 : draft.cluster.presharedKeys().inForce();
+        return draft.cluster == null ? 0 : draft.cluster.presharedKeys().activeGeneration();
     }
 
     /** Forgets the secrets that no key needs any more; called after everything that may have ended the need. */
@@ -89,7 +89,7 @@ public final class PresharedKeyRules {
             return;
         }
         for (Node node : draft.nodes().values()) {
-            for (Plane plane : Plane.values()) {
+            for (InterfaceSlot plane : InterfaceSlot.values()) {
                 unused.remove(nameOf(node.keys().generation(plane)));
             }
         }

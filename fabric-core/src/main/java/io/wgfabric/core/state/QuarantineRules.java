@@ -27,16 +27,17 @@ final class QuarantineRules {
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
-        if (command.reason().length() > Limits.REASON_LENGTH) {
+        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
             return NodeRules.tooLong(node.id());
         }
         Duration period = command.period();
-        if (period != null && (period.compareTo(SHORTEST) < 0 || period.compareTo(Limits.QUARANTINE) > 0)) {
+        if (period != null
+                && (period.compareTo(SHORTEST) < 0 || period.compareTo(Limits.MAX_QUARANTINE_DURATION) > 0)) {
             return Verdict.refused(
                     node.id(),
                     Reason.INVALID,
-                    "a quarantine that ends by itself lasts between 1 second and " + Limits.QUARANTINE.toDays()
-                            + " days");
+                    "a quarantine that ends by itself lasts between 1 second and "
+                            + Limits.MAX_QUARANTINE_DURATION.toDays() + " days");
         }
         if (node.isPending()) {
             return Verdict.refused(
@@ -45,12 +46,12 @@ final class QuarantineRules {
                     "node " + node.name() + " waits for approval and is in no configuration; to be rid of it, remove"
                             + " it");
         }
-        if (node.isQuarantined() && node.standing().until() == null) {
+        if (node.isQuarantined() && node.status().until() == null) {
             return Verdict.refused(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     "node " + node.name() + " is quarantined already: "
-                            + node.standing().cause());
+                            + node.status().cause());
         }
         if (NodeRules.isLastActiveManager(draft, node)) {
             return NodeRules.lastManager(node.id(), "quarantined");
@@ -76,7 +77,7 @@ final class QuarantineRules {
         boolean rotated = false;
         for (NodeId id : token.nodes()) {
             Node node = draft.nodes().get(id);
-            if (node == null || (node.isQuarantined() && node.standing().until() == null)) {
+            if (node == null || (node.isQuarantined() && node.status().until() == null)) {
                 continue;
             }
             if (NodeRules.isLastActiveManager(draft, node)) {
@@ -121,7 +122,7 @@ final class QuarantineRules {
             return NodeRules.unknown(command.node());
         }
         if (!node.isQuarantined()
-                || !command.until().equals(node.standing().until())
+                || !command.until().equals(node.status().until())
                 || draft.time.isBefore(command.until())) {
             return Verdict.refused(
                     node.id(),
@@ -129,7 +130,7 @@ final class QuarantineRules {
                     "node " + node.name() + " is in no quarantine that was to end by " + command.until());
         }
         letIn(draft, node, OVER);
-        return Verdict.accepted(node.id(), "quarantined for: " + node.standing().cause());
+        return Verdict.accepted(node.id(), "quarantined for: " + node.status().cause());
     }
 
     private static void letIn(Draft draft, Node node, String cause) {

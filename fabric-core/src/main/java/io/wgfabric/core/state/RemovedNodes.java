@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
 
 /**
  * The newest nodes that were removed, so that it can be told who removed them, when and why. Immutable; at most {@link
- * Limits#REMOVED_NODES}, and those older than {@link Limits#REMOVED_NODES_FOR} go with the next removal.
+ * Limits#MAX_TOMBSTONES}, and those older than {@link Limits#TOMBSTONE_RETENTION} go with the next removal.
  *
  * @param order the ids of the nodes by the time of their removal
  */
@@ -71,8 +71,8 @@ public record RemovedNodes(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Order, 
     /** Returns the table with one more, and without those for which there is no more room or time. */
     RemovedNodes plus(RemovedNode removed) {
         RemovedNodes all = with(removed);
-        Instant keepFrom = removed.removed().minus(Limits.REMOVED_NODES_FOR);
-        while (all.order.size() > Limits.REMOVED_NODES
+        Instant keepFrom = removed.removed().minus(Limits.TOMBSTONE_RETENTION);
+        while (all.order.size() > Limits.MAX_TOMBSTONES
                 || all.order.firstKey().removed().isBefore(keepFrom)) {
             all = all.without(all.order.firstKey().node());
         }

@@ -13,10 +13,10 @@ import org.pcollections.TreePMap;
 /**
  * The request table remembers the answer to each request id, so that a repeat gets the first answer. Immutable.
  *
- * <p>An answer makes room only when {@link Limits#REMEMBERED_REQUESTS} newer ones are there and it is older than {@link
- * Limits#REMEMBERED_FOR}, by the running time, which no clock that is set can stop or hurry. So a repeat within that
+ * <p>An answer makes room only when {@link Limits#MIN_RETAINED_OUTCOMES} newer ones are there and it is older than {@link
+ * Limits#OUTCOME_RETENTION}, by the running time, which no clock that is set can stop or hurry. So a repeat within that
  * time is never applied twice, at whatever rate: where the table cannot grow any more ({@link
- * Limits#REMEMBERED_AT_MOST}, 5,000 commands a second for a minute) new commands are refused instead. A repeat that
+ * Limits#MAX_RETAINED_OUTCOMES}, 5,000 commands a second for a minute) new commands are refused instead. A repeat that
  * comes later than that may find its answer gone and is a new command; its own preconditions, such as a name that is
  * taken, are all that meets it then. The rule is by the time of the answer and not of the envelope, since every attempt
  * is an envelope of its own.
@@ -60,7 +60,7 @@ public record RequestTable(
 
     /** Whether there is no room for one more answer at this time. */
     boolean isFull(Instant time) {
-        return order.size() >= Limits.REMEMBERED_AT_MOST && !mayForget(order.firstEntry(), time);
+        return order.size() >= Limits.MAX_RETAINED_OUTCOMES && !mayForget(order.firstEntry(), time);
     }
 
     RequestTable plus(Asked asked, Bytes fingerprint, Outcome outcome, Instant time) {
@@ -72,7 +72,9 @@ public record RequestTable(
         // command.
         for (int i = 0; i < 2; i++) {
             Map.Entry<Long, Asked> oldest = table.order.firstEntry();
-            if (oldest == null || table.order.size() <= Limits.REMEMBERED_REQUESTS || !table.mayForget(oldest, time)) {
+            if (oldest == null
+                    || table.order.size() <= Limits.MIN_RETAINED_OUTCOMES
+                    || !table.mayForget(oldest, time)) {
                 break;
             }
             table = new RequestTable(
@@ -87,6 +89,6 @@ public record RequestTable(
 
     private boolean mayForget(Map.@Nullable Entry<Long, Asked> oldest, Instant time) {
         Answer answer = oldest == null ? null : answers.get(oldest.getValue());
-        return answer == null || !answer.time().plus(Limits.REMEMBERED_FOR).isAfter(time);
+        return answer == null || !answer.time().plus(Limits.OUTCOME_RETENTION).isAfter(time);
     }
 }

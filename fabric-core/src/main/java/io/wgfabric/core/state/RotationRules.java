@@ -1,18 +1,18 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The phases of key rotation ({@link Rotation}).
+ * The phases of key rotation ({@link KeyRotation}).
  *
  * <p>The one rule that keeps packets: a plane is never given a new key while it carries a pair. A node's spare plane
  * carries a pair as soon as <em>either</em> end has moved out, so rotations go in batches: a rotation begins only while
@@ -57,7 +57,7 @@ final class RotationRules {
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
-        Phase wanted = command.plane() == Plane.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
+        Phase wanted = command.plane() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
         if (node.rotation() == null || node.rotation().phase() != wanted) {
             return wrongPhase(node, wanted);
         }
@@ -66,12 +66,12 @@ final class RotationRules {
                     node.id(), Reason.KEY_TAKEN, "this WireGuard key is in use; every plane gets a key of its own");
         }
         Node rekeyed = node.withKeys(
-                node.keys().with(command.plane(), command.key(), PresharedKeyRules.inForce(draft)),
+                node.keys().withKey(command.plane(), command.key(), PresharedKeyRules.inForce(draft)),
                 // Half a rotation that was given up renews nothing, and software of level 1 writes no such time.
-                command.plane() == Plane.MAIN && LevelRules.isAt(draft, 2)
+                command.plane() == InterfaceSlot.MAIN && LevelRules.isAt(draft, 2)
                         ? draft.time
-                        : node.keying().since());
-        put(draft, rekeyed, command.plane() == Plane.SPARE ? Phase.READY : Phase.MOVE_BACK);
+                        : node.keyState().since());
+        put(draft, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyRules.dropUnused(draft);
         goOn(draft);
         return Verdict.accepted(node.id(), "new key on plane " + command.plane() + ": " + command.key());
@@ -82,7 +82,7 @@ final class RotationRules {
         if (node == null) {
             return NodeRules.unknown(command.node());
         }
-        Rotation rotation = node.rotation();
+        KeyRotation rotation = node.rotation();
         if (rotation == null || rotation.phase() != command.from()) {
             return wrongPhase(node, command.from());
         }
@@ -118,7 +118,7 @@ final class RotationRules {
 
     /** Lets rotations go on that waited for others; called after everything that may have ended the wait. */
     static void goOn(Draft draft) {
-        if (!any(draft, Rotation::usesSpare)) {
+        if (!any(draft, KeyRotation::usesSpare)) {
             moveAll(draft, Phase.WAITING, Phase.REKEY_SPARE);
         }
         if (!any(draft, rotation -> rotation.phase() == Phase.REKEY_SPARE)) {
@@ -126,7 +126,7 @@ final class RotationRules {
         }
     }
 
-    private static boolean any(Draft draft, Predicate<Rotation> test) {
+    private static boolean any(Draft draft, Predicate<KeyRotation> test) {
         for (Node node : draft.nodes().values()) {
             if (node.rotation() != null && test.test(node.rotation())) {
                 return true;
@@ -144,15 +144,15 @@ final class RotationRules {
     }
 
     private static void put(Draft draft, Node node, @Nullable Phase phase) {
-        Rotation before = node.rotation();
+        KeyRotation before = node.rotation();
         draft.changeNode(node.withRotation(
                 phase == null
                         ? null
-                        : new Rotation(phase, before == null ? draft.time : before.began(), draft.revision)));
+                        : new KeyRotation(phase, before == null ? draft.time : before.began(), draft.revision)));
     }
 
     private static Verdict wrongPhase(Node node, Phase wanted) {
-        Rotation rotation = node.rotation();
+        KeyRotation rotation = node.rotation();
         return Verdict.refused(
                 node.id(),
                 Reason.ROTATION_WRONG_PHASE,

@@ -5,7 +5,7 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Sealing;
+import io.wgfabric.api.SealingKeyState;
 import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import java.util.Collection;
 import java.util.Objects;
@@ -55,7 +55,7 @@ final class SealingRules {
                     subject, Reason.SEALING_OUTDATED, "the managers are others by now than the key is for; ask again");
         }
         draft.secrets = TreePMap.from(command.secrets());
-        draft.sealing = new Sealing(next, TreePMap.from(command.wrapped()));
+        draft.sealing = new SealingKeyState(next, TreePMap.from(command.wrapped()));
         draft.events.add(new Event.SealingKeyRotated(next));
         return Verdict.accepted(subject, "for " + managers.size() + " managers");
     }

@@ -4,8 +4,8 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
@@ -25,7 +25,7 @@ public final class SigningRules {
      * Returns the name under which the state has a key. The first has no number, as it was written before there were
      * others.
      */
-    public static String nameOf(SigningKey key, int generation) {
+    public static String nameOf(SigningKeyType key, int generation) {
         return key.text() + "-key" + (generation == 1 ? "" : "-" + generation);
     }
 
@@ -45,14 +45,14 @@ public final class SigningRules {
         return "authority-signer-" + generation;
     }
 
-    static String subject(SigningKey key, int generation) {
+    static String subject(SigningKeyType key, int generation) {
         return key.text() + " key " + generation;
     }
 
     static Verdict rotate(Draft draft, RotateSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeys keys = keys(draft, command.key());
-        if (!keys.isAtRest()) {
+        SigningKeyGenerations keys = keys(draft, command.key());
+        if (!keys.isStable()) {
             return Verdict.refused(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
@@ -76,7 +76,7 @@ public final class SigningRules {
         if (!isSound(command.secret()) || !isSound(command.publicKey())) {
             return Verdict.refused(subject, Reason.INVALID, "a key has 1 to " + MAX_BYTES + " bytes");
         }
-        boolean authority = command.key() == SigningKey.AUTHORITY;
+        boolean authority = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
         Bytes signer = command.signer();
         if (authority
@@ -85,7 +85,8 @@ public final class SigningRules {
             return Verdict.refused(
                     subject, Reason.INVALID, "an authority, and nothing else, comes with two certificates more");
         }
-        if (authority && command.signerOf() != keys(draft, SigningKey.CONFIG).used()) {
+        if (authority
+                && command.signerOf() != keys(draft, SigningKeyType.CONFIG).used()) {
             return Verdict.refused(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
@@ -99,46 +100,46 @@ public final class SigningRules {
         String name = nameOf(command.key(), command.generation());
         draft.secrets = draft.secrets.plus(name, command.secret());
         draft.publicKeys = draft.publicKeys.plus(name, command.publicKey());
-        return changed(draft, command.key(), keys.withNext(draft.time), subject, "known");
+        return changed(draft, command.key(), keys.withNextPublished(draft.time), subject, "known");
     }
 
     static Verdict use(Draft draft, UseSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeys keys = keys(draft, command.key());
+        SigningKeyGenerations keys = keys(draft, command.key());
         if (command.generation() != keys.newest() || keys.used() == keys.newest()) {
             return outdated(subject, keys);
         }
         draft.secrets = draft.secrets.minus(nameOf(command.key(), keys.used()));
-        if (command.key() == SigningKey.AUTHORITY) {
-            String signer =
-                    nameOf(SigningKey.CONFIG, keys(draft, SigningKey.CONFIG).used());
+        if (command.key() == SigningKeyType.AUTHORITY) {
+            String signer = nameOf(
+                    SigningKeyType.CONFIG, keys(draft, SigningKeyType.CONFIG).used());
             draft.publicKeys = draft.publicKeys
                     .plus(signer, published(draft, signerOf(keys.newest())))
                     .minus(signerOf(keys.newest()));
         }
-        return changed(draft, command.key(), keys.withNextUsed(draft.time), subject, "used");
+        return changed(draft, command.key(), keys.withNextActive(draft.time), subject, "used");
     }
 
     static Verdict retire(Draft draft, RetireSigningKey command) {
         String subject = subject(command.key(), command.generation());
-        SigningKeys keys = keys(draft, command.key());
+        SigningKeyGenerations keys = keys(draft, command.key());
         if (command.generation() != keys.oldest() || keys.oldest() == keys.used()) {
             return outdated(subject, keys);
         }
-        if (command.key() == SigningKey.AUTHORITY) {
+        if (command.key() == SigningKeyType.AUTHORITY) {
             replaceAuthority(draft, keys.used());
         } else {
             draft.publicKeys = draft.publicKeys.minus(nameOf(command.key(), keys.oldest()));
         }
         // Tokens name the authority, too: those that were made before another was used lead to the one that goes.
-        int revoked = command.key() == SigningKey.CONFIG ? 0 : TokenRules.revokeMadeUpTo(draft, keys.since());
+        int revoked = command.key() == SigningKeyType.CONFIG ? 0 : TokenRules.revokeMadeUpTo(draft, keys.since());
         String what = "retired" + (revoked == 0 ? "" : ", with " + revoked + " tokens that rely on it");
         return changed(draft, command.key(), keys.withOldRetired(draft.time), subject, what);
     }
 
     /** Makes the authority that is left the cluster's own. */
     private static void replaceAuthority(Draft draft, int generation) {
-        String name = nameOf(SigningKey.AUTHORITY, generation);
+        String name = nameOf(SigningKeyType.AUTHORITY, generation);
         draft.cluster = Objects.requireNonNull(draft.cluster).withCaCertificate(published(draft, name));
         draft.publicKeys = draft.publicKeys.minus(name).minus(crossOf(generation));
     }
@@ -148,25 +149,26 @@ public final class SigningRules {
         return Objects.requireNonNull(draft.publicKeys.get(name), name);
     }
 
-    private static boolean isUndisturbed(Draft draft, SigningKey key) {
+    private static boolean isUndisturbed(Draft draft, SigningKeyType key) {
         return switch (key) {
             case TOKEN -> true;
-            case CONFIG -> keys(draft, SigningKey.AUTHORITY).isAtRest();
-            case AUTHORITY -> keys(draft, SigningKey.CONFIG).isAtRest();
+            case CONFIG -> keys(draft, SigningKeyType.AUTHORITY).isStable();
+            case AUTHORITY -> keys(draft, SigningKeyType.CONFIG).isStable();
         };
     }
 
-    private static Verdict changed(Draft draft, SigningKey key, SigningKeys keys, String subject, String what) {
+    private static Verdict changed(
+            Draft draft, SigningKeyType key, SigningKeyGenerations keys, String subject, String what) {
         draft.signing = draft.signing.plus(key, keys);
         draft.events.add(new Event.SigningKeyChanged(key, keys));
         return Verdict.accepted(subject, what);
     }
 
-    private static SigningKeys keys(Draft draft, SigningKey key) {
-        return draft.signing.getOrDefault(key, SigningKeys.FIRST);
+    private static SigningKeyGenerations keys(Draft draft, SigningKeyType key) {
+        return draft.signing.getOrDefault(key, SigningKeyGenerations.INITIAL);
     }
 
-    private static Verdict outdated(String subject, SigningKeys keys) {
+    private static Verdict outdated(String subject, SigningKeyGenerations keys) {
         return Verdict.refused(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,

@@ -10,9 +10,9 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.Sealing;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import java.time.Instant;
@@ -50,8 +50,8 @@ public record State(
     public record Keyring(
             TreePMap<String, Bytes> secrets,
             TreePMap<String, Bytes> publicKeys,
-            Sealing sealing,
-            TreePMap<SigningKey, SigningKeys> signing) {}
+            SealingKeyState sealing,
+            TreePMap<SigningKeyType, SigningKeyGenerations> signing) {}
 
     /**
      * The former members.
@@ -67,7 +67,7 @@ public record State(
                 Revision.ZERO,
                 Instant.EPOCH,
                 null,
-                new Keyring(TreePMap.empty(), TreePMap.empty(), Sealing.FIRST, TreePMap.empty()),
+                new Keyring(TreePMap.empty(), TreePMap.empty(), SealingKeyState.INITIAL, TreePMap.empty()),
                 TreePMap.empty(),
                 NodeTable.of(List.of()),
                 new Removed(TreePMap.empty(), RemovedNodes.empty()),

@@ -5,7 +5,7 @@ import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Selector;
 import io.wgfabric.api.Topology;
@@ -23,7 +23,8 @@ public final class TenantRules {
 
     /** Returns whether the nodes with this tag are set apart already. */
     public static boolean has(Cluster cluster, String tag) {
-        return cluster.meshPolicy().topology() == Topology.HUB && rules(cluster).contains(ruleOf(tag));
+        return cluster.meshSettings().topology() == Topology.HUB
+                && rules(cluster).contains(ruleOf(tag));
     }
 
     static boolean hasAny(Cluster cluster) {
@@ -41,9 +42,10 @@ public final class TenantRules {
             return Verdict.refused("tenant", Reason.INVALID, wrong);
         }
         Cluster cluster = Objects.requireNonNull(draft.cluster);
-        if (cluster.meshPolicy().topology() != Topology.HUB) {
-            MeshPolicy hubs = new MeshPolicy(Topology.HUB, cluster.meshPolicy().rotateEvery());
-            draft.cluster = cluster.withMesh(hubs);
+        if (cluster.meshSettings().topology() != Topology.HUB) {
+            MeshSettings hubs =
+                    new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
+            draft.cluster = cluster.withMeshSettings(hubs);
             draft.events.add(new Event.MeshPolicySet(hubs));
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));

@@ -8,8 +8,8 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RemovedNode;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,19 +51,19 @@ final class TimeRules {
     private static void nodes(Draft draft, Instant now, List<NodeId> letIn) {
         for (Node node : draft.nodes().values()) {
             if (node.isActive()
-                    && node.standing().since().isAfter(now)
-                    && node.standing().cause().equals(QuarantineRules.OVER)) {
+                    && node.status().since().isAfter(now)
+                    && node.status().cause().equals(QuarantineRules.OVER)) {
                 letIn.add(node.id());
             }
             // Nodes are replaced without index and event: no index is by time, and an event for each node would be
             // remembered with the answer.
-            draft.members = draft.members.plus(node.begunBy(now));
+            draft.members = draft.members.plus(node.clampTimesTo(now));
         }
     }
 
     private static void rest(Draft draft, Instant now) {
         for (Token token : draft.tokens.values()) {
-            draft.tokens = draft.tokens.plus(token.id(), token.begunBy(now));
+            draft.tokens = draft.tokens.plus(token.id(), token.clampTimesTo(now));
         }
         AddressBook book = draft.addresses;
         TreePMap<Address, AddressBook.Pause> resting = book.resting();
@@ -72,16 +72,16 @@ final class TimeRules {
         }
         draft.addresses = AddressBook.restored(
                 book.pools().stream().map(AddressBook.Pool::prefix).toList(), book.leases(), resting, book.reserved());
-        for (Map.Entry<SigningKey, SigningKeys> entry : draft.signing.entrySet()) {
-            SigningKeys keys = entry.getValue();
+        for (Map.Entry<SigningKeyType, SigningKeyGenerations> entry : draft.signing.entrySet()) {
+            SigningKeyGenerations keys = entry.getValue();
             if (keys.since().isAfter(now)) {
                 draft.signing = draft.signing.plus(
-                        entry.getKey(), new SigningKeys(keys.oldest(), keys.used(), keys.newest(), now));
+                        entry.getKey(), new SigningKeyGenerations(keys.oldest(), keys.used(), keys.newest(), now));
             }
         }
         draft.removedNodes = RemovedNodes.of(draft.removedNodes.oldestFirst().stream()
                 .map(gone -> gone.removed().isAfter(now)
-                        ? new RemovedNode(gone.node().begunBy(now), now, gone.cause(), gone.by())
+                        ? new RemovedNode(gone.node().clampTimesTo(now), now, gone.cause(), gone.by())
                         : gone)
                 .toList());
         Cluster cluster = draft.cluster;

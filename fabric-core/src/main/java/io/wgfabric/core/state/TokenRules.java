@@ -46,11 +46,11 @@ final class TokenRules {
                 return Verdict.refused(command.token(), Reason.ADDRESS_TAKEN, taken);
             }
         }
-        if (draft.tokens.size() >= Limits.TOKENS && !dropOneThatAdmitsNobody(draft)) {
+        if (draft.tokens.size() >= Limits.MAX_TOKENS && !dropOneThatAdmitsNobody(draft)) {
             return Verdict.refused(
                     command.token(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.TOKENS + " tokens that can still admit nodes; revoke some first");
+                    "the cluster has " + Limits.MAX_TOKENS + " tokens that can still admit nodes; revoke some first");
         }
         if (command.address() != null) {
             draft.addresses = draft.addresses.hold(command.address(), command.token(), expires);
@@ -82,14 +82,14 @@ final class TokenRules {
 
     /** Returns the reason why nothing can have these tags, or null if it can. */
     static @Nullable String refusalOf(Set<String> tags) {
-        if (tags.size() > Limits.TAGS) {
-            return "a token or node has at most " + Limits.TAGS + " tags";
+        if (tags.size() > Limits.MAX_TAGS) {
+            return "a token or node has at most " + Limits.MAX_TAGS + " tags";
         }
         for (String tag : tags) {
             if (tag.isEmpty()
-                    || tag.length() > Limits.TAG_LENGTH
+                    || tag.length() > Limits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-                return "a tag is 1 to " + Limits.TAG_LENGTH + " printable characters without spaces";
+                return "a tag is 1 to " + Limits.MAX_TAG_LENGTH + " printable characters without spaces";
             }
         }
         return null;
@@ -101,11 +101,11 @@ final class TokenRules {
         if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(LATEST))) {
             return "a token's first moment lies between 1970 and 2200";
         }
-        if (life.compareTo(Limits.TOKEN_TTL_MIN) < 0 || life.compareTo(Limits.TOKEN_TTL) > 0) {
-            return "a token lives between 1 second and " + Limits.TOKEN_TTL.toDays() + " days";
+        if (life.compareTo(Limits.MIN_TOKEN_TTL) < 0 || life.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
+            return "a token lives between 1 second and " + Limits.MAX_TOKEN_TTL.toDays() + " days";
         }
-        if (command.uses() < 0 || command.uses() > Limits.TOKEN_USES) {
-            return "a token has 1 to " + Limits.TOKEN_USES + " uses, or unlimited";
+        if (command.uses() < 0 || command.uses() > Limits.MAX_TOKEN_USES) {
+            return "a token has 1 to " + Limits.MAX_TOKEN_USES + " uses, or unlimited";
         }
         String wrongTag = refusalOf(command.tags());
         if (wrongTag != null) {
@@ -121,10 +121,10 @@ final class TokenRules {
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()
-                        || grace.compareTo(Limits.EPHEMERAL_GRACE_MIN) < 0
-                        || grace.compareTo(Limits.EPHEMERAL_GRACE_MAX) > 0)) {
-            return "a grace time is for ephemeral nodes, between " + Limits.EPHEMERAL_GRACE_MIN.toSeconds()
-                    + " seconds and " + Limits.EPHEMERAL_GRACE_MAX.toDays() + " days";
+                        || grace.compareTo(Limits.MIN_EPHEMERAL_GRACE) < 0
+                        || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
+            return "a grace time is for ephemeral nodes, between " + Limits.MIN_EPHEMERAL_GRACE.toSeconds()
+                    + " seconds and " + Limits.MAX_EPHEMERAL_GRACE.toDays() + " days";
         }
         if (command.address() != null && command.uses() != 1) {
             return "a token with a fixed address admits one node: use --uses 1";

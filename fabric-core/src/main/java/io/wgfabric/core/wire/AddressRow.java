@@ -1,7 +1,7 @@
 package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressUse;
+import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
@@ -29,7 +29,7 @@ public record AddressRow(
         @Nullable TokenId token,
         @Nullable Instant usableFrom) {
 
-    public static AddressRow of(AddressUse use, FabricView view) {
+    public static AddressRow of(AddressStatus use, FabricView view) {
         return new AddressRow(
                 use.address(),
                 use.state().name().toLowerCase(Locale.ROOT),

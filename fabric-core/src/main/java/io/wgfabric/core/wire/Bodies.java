@@ -3,12 +3,12 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.IdentityProvider;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.crypto.OperatorCredential;
@@ -61,7 +61,7 @@ public final class Bodies {
     public record OnOrOff(boolean on) {}
 
     /** The body of {@code POST /v1/nodes/ID/keys}: the new key of a plane that is being rotated. */
-    public record NewKey(Plane plane, PublicKey key) {
+    public record NewKey(InterfaceSlot plane, PublicKey key) {
         public NewKey {
             Objects.requireNonNull(plane);
             Objects.requireNonNull(key);
@@ -123,7 +123,7 @@ public final class Bodies {
             if (id == null || name == null || access == null || secretHash == null) {
                 throw new IllegalArgumentException("a new operator needs id, name, access and secretHash");
             }
-            return new Operator(id, name, Operator.Access.parse(access), secretHash);
+            return new Operator(id, name, Operator.AccessLevel.parse(access), secretHash);
         }
     }
 
@@ -163,8 +163,8 @@ public final class Bodies {
                 throw new IllegalArgumentException(
                         "anybody can read a provider's settings, so no credential belongs there");
             }
-            Map<String, Operator.Access> parsed = new TreeMap<>();
-            roles.forEach((group, access) -> parsed.put(group, Operator.Access.parse(access)));
+            Map<String, Operator.AccessLevel> parsed = new TreeMap<>();
+            roles.forEach((group, access) -> parsed.put(group, Operator.AccessLevel.parse(access)));
             return new IdentityProvider(
                     issuer,
                     client,

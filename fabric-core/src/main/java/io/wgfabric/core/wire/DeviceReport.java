@@ -17,7 +17,7 @@ public record DeviceReport(NodeId device, Endpoint endpoint, long handshakeMilli
     public DeviceReport {
         Objects.requireNonNull(device);
         Objects.requireNonNull(endpoint);
-        handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.DEVICE_TTL.toMillis()));
+        handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.MAX_DEVICE_TTL.toMillis()));
         if (receivedBytes < 0 || sentBytes < 0) {
             throw new IllegalArgumentException("counts of bytes are not negative");
         }

@@ -2,7 +2,7 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
@@ -63,7 +63,7 @@ public final class Devices {
             NodeName name,
             List<Address> addresses,
             String domain,
-            Gateways gateways,
+            GatewaySettings gateways,
             @Nullable Bytes presharedKey,
             List<Prefix> allowedIps) {
         @Override
@@ -109,7 +109,7 @@ public final class Devices {
 
     /** @param shared absent while the cluster never had a gateway */
     public record GatewayList(
-            List<NodeName> nodes, @Nullable Gateways shared) {}
+            List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
     /**
      * A WireGuard server whose place the gateways take.

@@ -1,11 +1,11 @@
 package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -112,9 +112,9 @@ public record Heartbeat(
         public Carrying {
             unreachable = List.copyOf(unreachable);
             devices = List.copyOf(devices);
-            if (unreachable.size() > Limits.ROUTES || devices.size() > MAX_DEVICES) {
-                throw new IllegalArgumentException(
-                        "a heartbeat tells of at most " + Limits.ROUTES + " networks and " + MAX_DEVICES + " devices");
+            if (unreachable.size() > Limits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
+                throw new IllegalArgumentException("a heartbeat tells of at most " + Limits.MAX_ROUTES
+                        + " networks and " + MAX_DEVICES + " devices");
             }
         }
     }
@@ -188,19 +188,19 @@ public record Heartbeat(
     }
 
     /** Whether every pair is where this state and all before it want it. */
-    public boolean isSettledAt(Edition edition) {
-        return !new Edition(epoch, settled).isBefore(edition);
+    public boolean isSettledAt(StateVersion edition) {
+        return !new StateVersion(epoch, settled).isBefore(edition);
     }
 
     /**
      * Whether every pair is where this state and all before it want it, but for pairs with nodes that are away: those
      * catch up later.
      */
-    public boolean isSettledAt(Edition edition, Predicate<NodeId> away) {
+    public boolean isSettledAt(StateVersion edition, Predicate<NodeId> away) {
         boolean forThosePresent = awaits != null
                 && !awaits.isEmpty()
                 && awaits.stream().allMatch(away)
-                && !new Edition(epoch, applied).isBefore(edition);
+                && !new StateVersion(epoch, applied).isBefore(edition);
         return forThosePresent || isSettledAt(edition);
     }
 

@@ -32,7 +32,7 @@ public record JoinRequest(
         Objects.requireNonNull(request);
         Objects.requireNonNull(token);
         Objects.requireNonNull(role);
-        keys.requireOfAgent(role);
+        keys.requireValidForAgent(role);
         Objects.requireNonNull(endpoints);
         Objects.requireNonNull(certificateRequest);
     }

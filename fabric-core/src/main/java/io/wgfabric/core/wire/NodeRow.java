@@ -3,6 +3,7 @@ package io.wgfabric.core.wire;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
@@ -11,7 +12,6 @@ import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -145,10 +145,10 @@ public record NodeRow(
             @Nullable Heard heard,
             @Nullable DeviceState device,
             @Nullable Boolean stale) {
-        Rotation turn = node.rotation();
-        Long grace = node.ephemeral() ? node.graceOrDefault().toSeconds() : null;
-        List<Prefix> offered = node.routes().offered();
-        List<Prefix> approved = node.routes().approved();
+        KeyRotation turn = node.rotation();
+        Long grace = node.ephemeral() ? node.gracePeriod().toSeconds() : null;
+        List<Prefix> offered = node.routing().offered();
+        List<Prefix> approved = node.routing().approved();
         return new NodeRow(
                 node.id(),
                 node.name(),
@@ -168,8 +168,8 @@ public record NodeRow(
                         node.isHub(),
                         offered.isEmpty() ? null : offered,
                         approved.isEmpty() ? null : approved,
-                        node.routes().standby()),
-                node.keysFrom(),
+                        node.routing().standby()),
+                node.keysValidSince(),
                 device,
                 stale);
     }

@@ -9,14 +9,14 @@ import java.util.Objects;
 /**
  * A node asks for the pre-shared keys of pairs with itself.
  *
- * @param pairs the pairs, at most {@link Limits#PRESHARED_KEYS}
+ * @param pairs the pairs, at most {@link Limits#MAX_PSKS_PER_REQUEST}
  */
 public record PresharedKeyRequest(List<Pair> pairs) {
 
     /**
      * A pair on one plane.
      *
-     * @param generation see {@link io.wgfabric.api.PresharedKeys}; from 1
+     * @param generation see {@link io.wgfabric.api.PresharedKeyState}; from 1
      * @param own the public key of the node that asks
      * @param node the other end
      * @param other its public key
@@ -31,8 +31,9 @@ public record PresharedKeyRequest(List<Pair> pairs) {
 
     public PresharedKeyRequest {
         pairs = List.copyOf(pairs);
-        if (pairs.size() > Limits.PRESHARED_KEYS) {
-            throw new IllegalArgumentException("a node asks for at most " + Limits.PRESHARED_KEYS + " pairs at once");
+        if (pairs.size() > Limits.MAX_PSKS_PER_REQUEST) {
+            throw new IllegalArgumentException(
+                    "a node asks for at most " + Limits.MAX_PSKS_PER_REQUEST + " pairs at once");
         }
     }
 }

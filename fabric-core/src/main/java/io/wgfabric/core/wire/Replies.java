@@ -3,7 +3,7 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Dns;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.OperatorId;
@@ -24,7 +24,7 @@ public final class Replies {
     public record DnsAnswer(
             String domain,
             List<NameRow> names,
-            List<Dns.Upstream> upstreams,
+            List<DnsSettings.Upstream> upstreams,
             @Nullable Boolean stale) {}
 
     /** @param node whether the name is a node's own */

@@ -2,15 +2,15 @@ package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
+import io.wgfabric.api.NodeRouting;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Routing;
 import io.wgfabric.api.TokenId;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,20 +31,20 @@ public record WrittenNode(
         SortedSet<String> tags,
         boolean ephemeral,
         @Nullable TokenId token,
-        @Nullable Rotation rotation,
+        @Nullable KeyRotation rotation,
         Instant joined,
         Instant stateSince,
         String stateCause,
         @Nullable Instant stateUntil,
         @Nullable Actor stateBy,
         @Nullable Duration grace,
-        @Nullable Routing routing,
+        @Nullable NodeRouting routing,
         @Nullable Instant keysSince,
         @Nullable Duration ttl) {
 
     public static WrittenNode of(Node node) {
-        Node.Standing standing = node.standing();
-        Node.Origin origin = node.origin();
+        Node.Status standing = node.status();
+        Node.Enrollment origin = node.enrollment();
         return new WrittenNode(
                 node.id(),
                 node.name(),
@@ -64,8 +64,8 @@ public record WrittenNode(
                 standing.until(),
                 standing.by(),
                 origin.grace(),
-                node.reach().routing(),
-                node.keying().since(),
+                node.connectivity().routing(),
+                node.keyState().since(),
                 origin.ttl());
     }
 
@@ -74,9 +74,9 @@ public record WrittenNode(
                 id,
                 name,
                 tags,
-                new Node.Origin(role, addresses, token, joined, ephemeral, grace, ttl),
-                new Node.Standing(state, stateSince, stateCause, stateUntil, stateBy),
-                new Node.Keying(keys, keysSince, rotation),
-                new Node.Reach(endpoints, services, routing));
+                new Node.Enrollment(role, addresses, token, joined, ephemeral, grace, ttl),
+                new Node.Status(state, stateSince, stateCause, stateUntil, stateBy),
+                new Node.KeyState(keys, keysSince, rotation),
+                new Node.Connectivity(endpoints, services, routing));
     }
 }

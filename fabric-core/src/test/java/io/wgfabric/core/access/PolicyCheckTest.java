@@ -10,7 +10,7 @@ import io.wgfabric.api.AccessPolicy.AccessTest;
 import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
@@ -48,7 +48,7 @@ class PolicyCheckTest {
         return new AccessRule(
                 selectors(from.split(" ")),
                 selectors(to.split(" ")),
-                Stream.of(ports).map(Ports::parse).toList());
+                Stream.of(ports).map(PortRange::parse).toList());
     }
 
     private static AccessPolicy policy(AccessRule... rules) {
@@ -57,7 +57,7 @@ class PolicyCheckTest {
 
     private static boolean isOpen(AccessPolicy policy, Party from, Party to, String port) {
         return new PolicyCheck(policy, NODES)
-                .ruleFor(from, to, Ports.parse(port))
+                .ruleFor(from, to, PortRange.parse(port))
                 .isPresent();
     }
 
@@ -92,19 +92,19 @@ class PolicyCheckTest {
             assertThrows(IllegalArgumentException.class, () -> Selector.parse(wrong), wrong);
         }
         for (String wrong : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
-            assertThrows(IllegalArgumentException.class, () -> Ports.parse(wrong), wrong);
+            assertThrows(IllegalArgumentException.class, () -> PortRange.parse(wrong), wrong);
         }
-        assertTrue(policy(rule("web", "*")).problem().orElseThrow().contains("node:web"));
-        assertTrue(policy(rule("internet", "*")).problem().orElseThrow().contains("nothing comes"));
+        assertTrue(policy(rule("web", "*")).validationError().orElseThrow().contains("node:web"));
+        assertTrue(policy(rule("internet", "*")).validationError().orElseThrow().contains("nothing comes"));
         assertTrue(new AccessPolicy(
                         new TreeMap<>(Map.of("a", selectors("b"), "b", selectors("*"))), List.of(rule("a", "b")), null)
-                .problem()
+                .validationError()
                 .orElseThrow()
                 .contains("has a group in it"));
         assertEquals(
                 0,
                 new AccessPolicy(new TreeMap<>(Map.of("db", selectors("tag:db"))), List.of(rule("*", "db")), null)
-                        .problem().stream().count());
+                        .validationError().stream().count());
     }
 
     private static List<String> failures(AccessTest test, AccessRule... rules) {
@@ -115,8 +115,8 @@ class PolicyCheckTest {
         return new AccessTest(
                 Selector.parse(from),
                 Selector.parse(to),
-                allow == null ? null : List.of(Ports.parse(allow)),
-                deny == null ? null : List.of(Ports.parse(deny)));
+                allow == null ? null : List.of(PortRange.parse(allow)),
+                deny == null ? null : List.of(PortRange.parse(deny)));
     }
 
     @Test
@@ -178,7 +178,7 @@ class PolicyCheckTest {
             PacketFilters filters = new PacketFilters(rules, NODES, POOLS);
             for (Party from : NODES) {
                 for (String port : ports) {
-                    Ports wanted = Ports.parse(port);
+                    PortRange wanted = PortRange.parse(port);
                     for (Party to : NODES) {
                         boolean open = check.ruleFor(from, to, wanted).isPresent();
                         assertEquals(open, letsIn(filters.of(to, List.of()), from, null, wanted), () -> rules + port);
@@ -195,12 +195,12 @@ class PolicyCheckTest {
     }
 
     /** @param to an address behind the node; null for the node itself */
-    private static boolean letsIn(List<FilterRule> filter, Party from, @Nullable Address to, Ports ports) {
+    private static boolean letsIn(List<FilterRule> filter, Party from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();
         return filter.stream()
                 .anyMatch(rule -> rule.from().stream().anyMatch(prefix -> prefix.contains(source))
                         && isMeant(rule, to)
-                        && (rule.ports() == null || ports.isIn(rule.ports())));
+                        && (rule.ports() == null || ports.isCoveredBy(rule.ports())));
     }
 
     private static boolean isMeant(FilterRule rule, @Nullable Address to) {

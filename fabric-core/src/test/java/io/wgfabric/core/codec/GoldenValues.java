@@ -7,15 +7,17 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
-import io.wgfabric.api.Dns;
+import io.wgfabric.api.DeviceSpec;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.IdentityProvider;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
@@ -23,19 +25,17 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.Selector;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
@@ -73,11 +73,11 @@ public final class GoldenValues {
             "fabric",
             List.of("openid", "profile"),
             "groups",
-            new TreeMap<>(Map.of("network", Operator.Access.ADMIN)),
+            new TreeMap<>(Map.of("network", Operator.AccessLevel.ADMIN)),
             Duration.ofMinutes(5));
 
     public static final Operator OPERATOR =
-            new Operator(OperatorId.of(7), "admin", Operator.Access.ADMIN, bytes(32, 0x51));
+            new Operator(OperatorId.of(7), "admin", Operator.AccessLevel.ADMIN, bytes(32, 0x51));
     public static final NodeKeys KEYS = new NodeKeys(key(1), key(2));
     public static final NodeEndpoints ENDPOINTS =
             new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
@@ -85,7 +85,7 @@ public final class GoldenValues {
             List.of(Address.parse("10.1.2.3")),
             51820,
             51821,
-            new NodeEndpoints.Reflexive(Endpoint.parse("192.0.2.9:40001"), true));
+            new NodeEndpoints.ReflexiveCandidate(Endpoint.parse("192.0.2.9:40001"), true));
     public static final ManagerServices SERVICES = new ManagerServices("m1.example.net:7443", "m1.example.net:7800");
 
     private static final ManagerServices LEVEL_SERVICES =
@@ -100,25 +100,28 @@ public final class GoldenValues {
                     new AccessRule(
                             List.of(Selector.parse("tag:web"), Selector.parse("role:manager")),
                             List.of(Selector.parse("db"), Selector.parse("192.168.7.0/24")),
-                            List.of(Ports.parse("tcp/5432"), Ports.parse("udp/8000-8100"), Ports.parse("icmp"))),
+                            List.of(
+                                    PortRange.parse("tcp/5432"),
+                                    PortRange.parse("udp/8000-8100"),
+                                    PortRange.parse("icmp"))),
                     new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)),
             List.of(
                     new AccessPolicy.AccessTest(
                             Selector.parse("tag:web"),
                             Selector.parse("db"),
-                            List.of(Ports.parse("tcp/5432")),
-                            List.of(Ports.parse("tcp/22"))),
+                            List.of(PortRange.parse("tcp/5432")),
+                            List.of(PortRange.parse("tcp/22"))),
                     new AccessPolicy.AccessTest(Selector.ANY, Selector.ANY, null, null)));
 
-    public static final Dns DNS = new Dns(
+    public static final DnsSettings DNS = new DnsSettings(
             "corp.example",
             List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
 
-    private static final Dns.Upstream UPSTREAM =
-            new Dns.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+    private static final DnsSettings.Upstream UPSTREAM =
+            new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
 
-    public static final Gateways GATEWAYS =
-            new Gateways(Commands.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
+    public static final GatewaySettings GATEWAYS =
+            new GatewaySettings(Commands.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
 
     private GoldenValues() {}
 
@@ -201,8 +204,8 @@ public final class GoldenValues {
         commands.put("quarantine-node-1-period", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
         commands.put("release-node-1", new Command.ReleaseNode(NODE));
         commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
-        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, Plane.SPARE, key(3)));
-        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, Rotation.Phase.MOVE_OUT, true));
+        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
+        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
         commands.put(
                 "record-refusal-1", new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 1234));
         commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
@@ -218,11 +221,11 @@ public final class GoldenValues {
         commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
         commands.put(
                 "rotate-signing-key-1",
-                new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
+                new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
         commands.put(
                 "rotate-signing-key-1-authority",
                 new InternalCommand.RotateSigningKey(
-                        SigningKey.AUTHORITY,
+                        SigningKeyType.AUTHORITY,
                         2,
                         1,
                         bytes(60, 0x68),
@@ -230,12 +233,13 @@ public final class GoldenValues {
                         bytes(60, 0x6a),
                         bytes(60, 0x6b),
                         1));
-        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKey.CONFIG, 2));
-        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKey.CONFIG, 1));
+        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKeyType.CONFIG, 2));
+        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.CONFIG, 1));
         commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
         commands.put("approve-node-1", new Command.ApproveNode(NODE));
-        commands.put("set-mesh-policy-1", new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, Duration.ofDays(30))));
-        commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshPolicy.FIRST));
+        commands.put(
+                "set-mesh-policy-1", new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
+        commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
         commands.put("set-hub-1", new Command.SetHub(NODE, true));
@@ -256,7 +260,7 @@ public final class GoldenValues {
         commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
         Prefix site = Prefix.parse("192.168.7.0/24");
         Bytes sealedKey = Bytes.parseHex("0102");
-        Device device = new Device(
+        DeviceSpec device = new DeviceSpec(
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 Commands.key(9),
@@ -286,7 +290,7 @@ public final class GoldenValues {
                 "add-device-1-nulls",
                 new InternalCommand.AddDevice(
                         null,
-                        new Device(
+                        new DeviceSpec(
                                 device.id(),
                                 device.name(),
                                 device.key(),
@@ -340,9 +344,9 @@ public final class GoldenValues {
                 new Event.AddressReleased(Address.parse("10.80.0.5")),
                 new Event.OperatorCreated(OPERATOR.id()),
                 new Event.OperatorRevoked(OPERATOR.id()),
-                new Event.SigningKeyChanged(SigningKey.CONFIG, new SigningKeys(1, 2, 2, TIME)),
-                new Event.MeshPolicySet(new MeshPolicy(Topology.HUB, Duration.ofDays(30))),
-                new Event.PresharedKeysSet(new PresharedKeys(2, true)),
+                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyGenerations(1, 2, 2, TIME)),
+                new Event.MeshPolicySet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
                 new Event.IdentityProviderSet(),
@@ -351,7 +355,7 @@ public final class GoldenValues {
             outcomes.put(
                     "accepted-" + event.getClass().getSimpleName(), new Outcome.Accepted(revision, List.of(event)));
         }
-        Dns forwarded = DNS.with(UPSTREAM);
+        DnsSettings forwarded = DNS.withUpstream(UPSTREAM);
         outcomes.put("accepted-upstream", new Outcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
         outcomes.put(
                 "rejected",
@@ -377,7 +381,7 @@ public final class GoldenValues {
                                 new FilterRule(
                                         List.of(Prefix.parse("10.80.0.0/16")),
                                         List.of(Prefix.parse("0.0.0.0/0")),
-                                        List.of(Ports.parse("tcp/443")))))));
+                                        List.of(PortRange.parse("tcp/443")))))));
         netmaps.put("netmap-1-spoke", ofHubs(new Netmap.Spoke(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
         Netmap.Member device = new Netmap.Member(
                 NodeId.of(9),
@@ -508,7 +512,7 @@ public final class GoldenValues {
                 null,
                 spoke == null ? null : Topology.HUB,
                 spoke,
-                spoke == null ? POLICY.resolved() : null,
+                spoke == null ? POLICY.expandedRules() : null,
                 spoke == null ? DNS : null,
                 null);
     }
@@ -557,7 +561,7 @@ public final class GoldenValues {
                                 ENDPOINTS,
                                 TIME,
                                 "m1.example.net:7443",
-                                new Rotation(Rotation.Phase.MOVE_OUT, TIME, new Revision(40))),
+                                new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40))),
                         new Netmap.Member(
                                 NodeId.of(9),
                                 new NodeName("p1"),

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.state.GoldenState;
 import io.wgfabric.core.wire.CertificateAnswer;
@@ -76,7 +76,7 @@ class RecordsTest {
         values.add(new CertificateAnswer(GoldenValues.bytes(5, 6), List.of(AUTHORITY)));
         values.add(new PresharedKeyRequest(List.of(pair)));
         values.add(new PresharedKeyAnswer(List.of(new PresharedKeyAnswer.Given(pair, GoldenValues.bytes(32, 7)))));
-        values.add(new Edition(2, new Revision(3)));
+        values.add(new StateVersion(2, new Revision(3)));
         return values.stream();
     }
 
@@ -124,7 +124,7 @@ class RecordsTest {
                 "{\"epoch\":1,\"revision\":2,\"more\":3}"
             })
     void whatIsNoSuchRecordIsRefused(String json) {
-        assertThrows(JacksonException.class, () -> Records.read(json, Edition.class));
+        assertThrows(JacksonException.class, () -> Records.read(json, StateVersion.class));
     }
 
     @ParameterizedTest

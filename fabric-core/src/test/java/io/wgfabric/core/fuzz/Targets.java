@@ -10,11 +10,11 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
@@ -333,7 +333,7 @@ final class Targets {
                 new Command.QuarantineNode(NodeId.of(3), "lost"),
                 new Command.ReleaseNode(NodeId.of(4)),
                 new Command.RotateNodeKey(NodeId.of(1)),
-                new InternalCommand.PublishKey(NodeId.of(3), Plane.SPARE, Commands.key(77)),
+                new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, Commands.key(77)),
                 new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {

@@ -6,8 +6,8 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.presence.Presence;
@@ -54,22 +54,22 @@ class ConductorKeysTest {
         fabric.close();
     }
 
-    private void rotate(SigningKey key) {
-        boolean authority = key == SigningKey.AUTHORITY;
+    private void rotate(SigningKeyType key) {
+        boolean authority = key == SigningKeyType.AUTHORITY;
         submit(new RotateSigningKey(
                 key, 2, 1, ANY, ANY, authority ? ANY : null, authority ? ANY : null, authority ? 1 : 0));
     }
 
-    private void expectAfter(Duration time, SigningKey key, int oldest, int used, int newest) {
+    private void expectAfter(Duration time, SigningKeyType key, int oldest, int used, int newest) {
         now = now.plus(time);
         conductor.tick();
-        SigningKeys keys = fabric.view().signing(key);
-        assertEquals(new SigningKeys(oldest, used, newest, keys.since()), keys);
+        SigningKeyGenerations keys = fabric.view().signingKeyGenerations(key);
+        assertEquals(new SigningKeyGenerations(oldest, used, newest, keys.since()), keys);
     }
 
     @Test
     void everyKeyIsKnownForAMomentAndThenUsed() {
-        for (SigningKey key : new SigningKey[] {SigningKey.TOKEN, SigningKey.AUTHORITY}) {
+        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
             expectAfter(Conductor.KEY_KNOWN.minus(MOMENT), key, 1, 1, 2);
             expectAfter(MOMENT, key, 1, 2, 2);
@@ -78,34 +78,34 @@ class ConductorKeysTest {
 
     @Test
     void oldKeyForConfigurationsGoesAfterAMinute() {
-        rotate(SigningKey.CONFIG);
-        expectAfter(Conductor.KEY_KNOWN, SigningKey.CONFIG, 1, 2, 2);
-        expectAfter(Conductor.CONFIG_OVERLAP.minus(MOMENT), SigningKey.CONFIG, 1, 2, 2);
-        expectAfter(MOMENT, SigningKey.CONFIG, 2, 2, 2);
+        rotate(SigningKeyType.CONFIG);
+        expectAfter(Conductor.KEY_KNOWN, SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(Conductor.CONFIG_OVERLAP.minus(MOMENT), SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(MOMENT, SigningKeyType.CONFIG, 2, 2, 2);
     }
 
     @Test
     void oldAuthorityGoesWhenNoCertificateOfItCanBeRenewed() {
-        rotate(SigningKey.AUTHORITY);
-        expectAfter(Conductor.KEY_KNOWN, SigningKey.AUTHORITY, 1, 2, 2);
+        rotate(SigningKeyType.AUTHORITY);
+        expectAfter(Conductor.KEY_KNOWN, SigningKeyType.AUTHORITY, 1, 2, 2);
         assertEquals(Duration.ofDays(37), Conductor.AUTHORITY_OVERLAP);
-        expectAfter(Conductor.AUTHORITY_OVERLAP.minus(MOMENT), SigningKey.AUTHORITY, 1, 2, 2);
-        expectAfter(MOMENT, SigningKey.AUTHORITY, 2, 2, 2);
+        expectAfter(Conductor.AUTHORITY_OVERLAP.minus(MOMENT), SigningKeyType.AUTHORITY, 1, 2, 2);
+        expectAfter(MOMENT, SigningKeyType.AUTHORITY, 2, 2, 2);
     }
 
     @Test
     void oldKeysOfTokensStayAsLongAsTheirTokensAdmit() {
         Duration life = Duration.ofDays(300);
         submit(new InternalCommand.CreateToken(TokenId.of(1), Role.PEER, null, life, 0, new TreeSet<>(), null, false));
-        for (SigningKey key : new SigningKey[] {SigningKey.TOKEN, SigningKey.AUTHORITY}) {
+        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
         }
         now = now.plus(Conductor.KEY_KNOWN);
         conductor.tick();
         now = now.plus(Conductor.AUTHORITY_OVERLAP);
-        expectAfter(Duration.ZERO, SigningKey.TOKEN, 1, 2, 2);
-        expectAfter(Duration.ZERO, SigningKey.AUTHORITY, 1, 2, 2);
-        expectAfter(life, SigningKey.TOKEN, 2, 2, 2);
-        expectAfter(Duration.ZERO, SigningKey.AUTHORITY, 2, 2, 2);
+        expectAfter(Duration.ZERO, SigningKeyType.TOKEN, 1, 2, 2);
+        expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 1, 2, 2);
+        expectAfter(life, SigningKeyType.TOKEN, 2, 2, 2);
+        expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 2, 2, 2);
     }
 }

@@ -7,18 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Fabric;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 /** Tests when ephemeral nodes go, when quarantines end, and which nodes a rotation waits for. */
 class ConductorNodesTest {
     private static final NodeId NODE = NodeId.of(1);
-    private static final Duration GRACE = Limits.EPHEMERAL_GRACE;
+    private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
 
     private Instant now = Commands.START;
     private boolean leads = true;
@@ -271,7 +271,7 @@ class ConductorNodesTest {
 
     /** Sends heartbeats of nodes that have all that is decided so far. */
     private void settle(List<NodeId> awaited, NodeId... nodes) {
-        Edition edition = fabric.view().edition();
+        StateVersion edition = fabric.view().stateVersion();
         for (NodeId node : nodes) {
             Revision settled = awaited.isEmpty() ? edition.revision() : Revision.ZERO;
             presence.heard(
@@ -292,8 +292,8 @@ class ConductorNodesTest {
         }
     }
 
-    private Rotation.@Nullable Phase phase() {
-        Rotation rotation = fabric.view().node(NODE).orElseThrow().rotation();
+    private KeyRotation.@Nullable Phase phase() {
+        KeyRotation rotation = fabric.view().node(NODE).orElseThrow().rotation();
         return rotation == null ? null : rotation.phase();
     }
 
@@ -306,8 +306,8 @@ class ConductorNodesTest {
         submit(Commands.SYSTEM, new Command.RotateNodeKey(NODE));
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
-                new InternalCommand.PublishKey(NODE, Plane.SPARE, Commands.key(9)));
-        assertEquals(Rotation.Phase.MOVE_OUT, phase());
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, Commands.key(9)));
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
         Duration passed = Duration.ZERO;
         while (passed.compareTo(Conductor.LEFT_BEHIND_AFTER.minusSeconds(1)) < 0) {
             settle(List.of(silent), NODE, present);
@@ -315,8 +315,8 @@ class ConductorNodesTest {
             passed = passed.plusSeconds(1);
         }
         assertEquals(Presence.Status.OFFLINE, presence.status(silent));
-        assertEquals(Rotation.Phase.MOVE_OUT, phase(), "its tunnels may carry packets all the same");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(), "its tunnels may carry packets all the same");
         pass(Duration.ofSeconds(2));
-        assertEquals(Rotation.Phase.REKEY_MAIN, phase());
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
     }
 }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
+import io.wgfabric.api.DeviceSpec;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -69,7 +69,7 @@ class FailoverTest {
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
         }
-        Device phone = new Device(
+        DeviceSpec phone = new DeviceSpec(
                 PHONE,
                 new NodeName("phone"),
                 Commands.key(9),
@@ -80,9 +80,9 @@ class FailoverTest {
                 null,
                 null);
         submit(new InternalCommand.SetGateways(
-                new Gateways(Commands.key(8), "vpn", 51_822, List.of()),
+                new GatewaySettings(Commands.key(8), "vpn", 51_822, List.of()),
                 List.of(FIRST, SECOND),
-                fabric.view().sealing().generation(),
+                fabric.view().sealingKeyState().generation(),
                 Bytes.parseHex("01"),
                 List.of(),
                 List.of(phone)));
@@ -197,13 +197,13 @@ class FailoverTest {
         pass(6, SECOND);
         assertEquals(List.of(new HeartbeatAnswer.Call(PHONE, HOME)), calls(true));
         assertEquals(List.of(), calls(false));
-        assertEquals(FIRST, node(PHONE).routes().gateway());
+        assertEquals(FIRST, node(PHONE).routing().gateway());
 
         handshakes.put(SECOND, now);
         pass(1, SECOND);
         assertEquals(List.of(), calls(true));
         pass(10, SECOND, FIRST);
-        assertEquals(SECOND, node(PHONE).routes().gateway());
+        assertEquals(SECOND, node(PHONE).routing().gateway());
     }
 
     private List<NodeId> hubsOfSpokes() {
@@ -220,7 +220,7 @@ class FailoverTest {
         submit(Commands.joinNode(TokenId.of(2), 3, Role.PEER));
         submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
         submit(new Command.SetHub(third, true));
-        submit(new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
+        submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
         pass(5, FIRST, SECOND, third);
         pass(30, FIRST, SECOND);
         assertEquals(List.of(FIRST, SECOND, third), hubsOfSpokes(), "it may be starting again");

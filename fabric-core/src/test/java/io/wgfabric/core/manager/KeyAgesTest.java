@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
@@ -43,7 +43,7 @@ class KeyAgesTest {
             commands.join(token, node).orThrow();
             presence.heard(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         }
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(new MeshPolicy(Topology.MESH, MONTH)))
+        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)))
                 .orThrow();
     }
 
@@ -55,7 +55,7 @@ class KeyAgesTest {
 
     @Test
     void oldestKeysAreDueFirst_aFewAtATime() {
-        Instant firstDue = commands.node(NODES).keysFrom().plus(MONTH);
+        Instant firstDue = commands.node(NODES).keysValidSince().plus(MONTH);
         assertEquals(List.of(), due(firstDue.minusMillis(1)));
         assertEquals(List.of(NodeId.of(NODES)), due(firstDue));
         List<NodeId> later = due(firstDue.plus(MONTH));
@@ -81,7 +81,7 @@ class KeyAgesTest {
 
     @Test
     void whoIsAwayOrOutIsNotDue() {
-        Instant now = commands.node(NODES).keysFrom().plus(MONTH);
+        Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
         presence.heard(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
@@ -92,7 +92,7 @@ class KeyAgesTest {
 
     @Test
     void whoTakesNoPartInTheMeshIsNotDue() {
-        Instant now = commands.node(NODES).keysFrom().plus(MONTH);
+        Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         presence.heard(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
         assertEquals(List.of(), due(now));
@@ -100,7 +100,7 @@ class KeyAgesTest {
 
     @Test
     void rotationThatWasGivenUpIsTriedAgainAfterARest() {
-        Instant now = commands.node(NODES).keysFrom().plus(MONTH);
+        Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         ages.begin(new StateView(commands.state), NodeId.of(NODES), now);
         assertFalse(due(now.plus(KeyAges.REST).minusMillis(1)).contains(NodeId.of(NODES)));
         assertEquals(NodeId.of(NODES), due(now.plus(KeyAges.REST)).get(0));
@@ -109,7 +109,7 @@ class KeyAgesTest {
     /** A node whose rotation was begun for another generation need not rest for this one. */
     @Test
     void keysOfAnotherGenerationOfPresharedKeysAreDueAtOnce() {
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshPolicy.FIRST))
+        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
         ages.begin(new StateView(commands.state), NodeId.of(NODES), commands.now);
         commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
@@ -126,7 +126,7 @@ class KeyAgesTest {
 
     @Test
     void withoutAPolicyNothingIsEverDue() {
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshPolicy.FIRST))
+        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
         assertEquals(List.of(), due(commands.now.plus(Duration.ofDays(3650))));
     }

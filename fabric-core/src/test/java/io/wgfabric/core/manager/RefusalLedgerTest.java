@@ -36,7 +36,7 @@ class RefusalLedgerTest {
 
     private List<AuditEntry> flushed() {
         ledger.flush(embedded.fabric(), "m1");
-        return embedded.fabric().view().routine().stream()
+        return embedded.fabric().view().routineAudit().stream()
                 .filter(entry -> entry.action().equals("record-refusal"))
                 .toList();
     }

@@ -7,15 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PublishedNetmapTest {
-    private static Edition edition(long revision) {
-        return new Edition(1, new Revision(revision));
+    private static StateVersion edition(long revision) {
+        return new StateVersion(1, new Revision(revision));
     }
 
     private static int bytes(SignedNetmap signed) {
@@ -74,7 +74,7 @@ class PublishedNetmapTest {
                 new Revision(revision),
                 Objects.requireNonNull(published.after(edition(revision - 1))).revision());
         assertNull(published.after(edition(1)), "too far behind");
-        assertNull(published.after(new Edition(2, new Revision(revision - 1))), "another epoch's");
+        assertNull(published.after(new StateVersion(2, new Revision(revision - 1))), "another epoch's");
     }
 
     @Test

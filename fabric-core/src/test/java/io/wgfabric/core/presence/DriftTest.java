@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.netmap.DigestedNetmap;
@@ -63,7 +63,7 @@ class DriftTest {
         Heartbeat heartbeat = new Heartbeat(1, revision, revision, "1", "test", 0, null, null, digest, 0L, null, null);
         Instant end = now.plus(period);
         while (now.isBefore(end)) {
-            drift.heard(NODE, heartbeat, direct, published, new Edition(1, new Revision(state)), now);
+            drift.heard(NODE, heartbeat, direct, published, new StateVersion(1, new Revision(state)), now);
             now = now.plus(Presence.HEARTBEAT);
         }
     }

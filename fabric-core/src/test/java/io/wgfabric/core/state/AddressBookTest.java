@@ -85,6 +85,9 @@ class AddressBookTest {
                                 new TreeMap<>(),
                                 new TreeMap<>(),
                                 new Operator(
-                                        OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32]))))));
+                                        OperatorId.of(1),
+                                        "admin",
+                                        Operator.AccessLevel.ADMIN,
+                                        Bytes.of(new byte[32]))))));
     }
 }

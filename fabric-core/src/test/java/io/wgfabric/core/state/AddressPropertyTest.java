@@ -311,7 +311,7 @@ class AddressPropertyTest {
 
     @Test
     void whatRestedIsGivenFirstOnceThereIsVeryMuchOfIt() {
-        int many = io.wgfabric.api.Limits.RESTED_ADDRESSES;
+        int many = io.wgfabric.api.Limits.ADDRESS_REUSE_THRESHOLD;
         AddressBook book = AddressBook.of(List.of(Prefix.parse("fd00::/64")));
         for (int i = 0; i <= many; i++) {
             AddressBook.Given given = book.give(false, NodeId.of(i), START).orElseThrow();

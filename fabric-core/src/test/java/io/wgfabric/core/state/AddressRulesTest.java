@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressUse;
+import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Limits;
@@ -67,7 +67,7 @@ class AddressRulesTest {
         return machine.node(node).addresses();
     }
 
-    private AddressUse use(String address) {
+    private AddressStatus use(String address) {
         return new StateView(machine.state).address(Address.parse(address)).orElseThrow();
     }
 
@@ -127,15 +127,15 @@ class AddressRulesTest {
 
     @Test
     void poolsHaveALimit() {
-        for (int i = 1; i < Limits.POOLS; i++) {
+        for (int i = 1; i < Limits.MAX_POOLS; i++) {
             addPool("10." + i + ".0.0/16").orThrow();
         }
         assertEquals(Reason.LIMIT_REACHED, reasonOf(addPool("10.200.0.0/16")));
     }
 
     @ParameterizedTest
-    @EnumSource(Operator.Access.class)
-    void addingAPoolTakesAnAdminAndKeepingAnAddressAnOperator(Operator.Access access) {
+    @EnumSource(Operator.AccessLevel.class)
+    void addingAPoolTakesAnAdminAndKeepingAnAddressAnOperator(Operator.AccessLevel access) {
         machine.state = States.with(
                 machine.state,
                 new Operator(
@@ -153,19 +153,19 @@ class AddressRulesTest {
         boolean freed =
                 machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9"))) instanceof Outcome.Accepted;
 
-        assertEquals(access == Operator.Access.ADMIN, added);
-        assertEquals(access != Operator.Access.VIEWER, kept);
-        assertEquals(access != Operator.Access.VIEWER, freed);
+        assertEquals(access == Operator.AccessLevel.ADMIN, added);
+        assertEquals(access != Operator.AccessLevel.VIEWER, kept);
+        assertEquals(access != Operator.AccessLevel.VIEWER, freed);
     }
 
     @Test
     void nobodyButTheNodeOfTheNameGetsAReservedAddress() {
         reserve("10.0.0.1", "node7").orThrow();
-        assertEquals(AddressUse.State.RESERVED, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.RESERVED, use("10.0.0.1").state());
 
         assertEquals(list("10.0.0.2"), join(1));
         assertEquals(list("10.0.0.1"), join(7));
-        assertEquals(AddressUse.State.LEASED, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.LEASED, use("10.0.0.1").state());
         assertEquals(new NodeName("node7"), use("10.0.0.1").reservedFor());
     }
 
@@ -222,12 +222,12 @@ class AddressRulesTest {
     void releaseDropsAReservationOrEndsARest() {
         reserve("10.0.0.1", "node7").orThrow();
         release("10.0.0.1").orThrow();
-        assertEquals(AddressUse.State.FREE, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.FREE, use("10.0.0.1").state());
         assertEquals(list("10.0.0.1"), join(1));
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
 
         remove(1).orThrow();
-        assertEquals(AddressUse.State.RESTING, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.RESTING, use("10.0.0.1").state());
         assertEquals(
                 machine.state.time().plus(Limits.ADDRESS_COOL_DOWN),
                 use("10.0.0.1").usableFrom());
@@ -243,7 +243,7 @@ class AddressRulesTest {
         remove(7).orThrow();
         release("10.0.0.1").orThrow();
 
-        assertEquals(AddressUse.State.RESTING, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.RESTING, use("10.0.0.1").state());
         assertEquals(list("10.0.0.2"), join(7));
         release("10.0.0.1").orThrow();
         assertEquals(list("10.0.0.1"), join(8));
@@ -260,14 +260,14 @@ class AddressRulesTest {
         machine.join(passing, 1).orThrow();
         remove(1).orThrow();
 
-        assertEquals(AddressUse.State.RESTING, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.RESTING, use("10.0.0.1").state());
     }
 
     @Test
     void fixedAddressOfATokenIsKeptForItsNode() {
         machine.apply(SYSTEM, machine.createTokenFor(2, Address.parse("10.0.0.1")))
                 .orThrow();
-        assertEquals(AddressUse.State.HELD, use("10.0.0.1").state());
+        assertEquals(AddressStatus.State.HELD, use("10.0.0.1").state());
         assertEquals(TokenId.of(2), use("10.0.0.1").token());
 
         assertEquals(list("10.0.0.2"), join(1));
@@ -291,7 +291,7 @@ class AddressRulesTest {
                 .orThrow();
         machine.now = machine.now.plus(Duration.ofHours(1));
         TokenId fresh = machine.token(4, Role.PEER, 0);
-        assertEquals(AddressUse.State.FREE, use("10.0.0.2").state());
+        assertEquals(AddressStatus.State.FREE, use("10.0.0.2").state());
         for (long node = 20; node < 33; node++) {
             machine.join(fresh, node).orThrow();
         }
@@ -319,11 +319,11 @@ class AddressRulesTest {
 
         assertEquals(
                 list("10.0.0.1", "10.0.0.2"),
-                view.addresses(null, 2).stream().map(AddressUse::address).toList());
+                view.addresses(null, 2).stream().map(AddressStatus::address).toList());
         assertEquals(
-                List.of(AddressUse.State.RESERVED),
+                List.of(AddressStatus.State.RESERVED),
                 view.addresses(Address.parse("10.0.0.2"), 2).stream()
-                        .map(AddressUse::state)
+                        .map(AddressStatus::state)
                         .toList());
         assertEquals(
                 "PoolUse[pool=10.0.0.0/28, size=14, leased=1, reserved=1, resting=1]",

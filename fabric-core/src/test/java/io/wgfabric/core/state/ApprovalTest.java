@@ -52,7 +52,7 @@ class ApprovalTest {
         Node node = commands.node(1);
         assertTrue(node.isPending());
         assertEquals(1, node.addresses().size());
-        assertEquals("waits for approval", node.standing().cause());
+        assertEquals("waits for approval", node.status().cause());
         assertFalse(isInTheMesh(1));
         assertEquals(1, commands.token(token).used());
     }
@@ -64,9 +64,9 @@ class ApprovalTest {
         commands.apply(OPERATOR, new Command.ApproveNode(NodeId.of(1))).orThrow();
         Node node = commands.node(1);
         assertTrue(node.isActive());
-        assertEquals(commands.now, node.standing().since());
-        assertEquals("approved", node.standing().cause());
-        assertEquals(OPERATOR, node.standing().by());
+        assertEquals(commands.now, node.status().since());
+        assertEquals("approved", node.status().cause());
+        assertEquals(OPERATOR, node.status().by());
         assertTrue(isInTheMesh(1));
         assertEquals(
                 Reason.NODE_WRONG_STATE, reasonOf(commands.apply(OPERATOR, new Command.ApproveNode(NodeId.of(1)))));
@@ -124,6 +124,6 @@ class ApprovalTest {
                 plain,
                 new InternalCommand.CreateToken(
                         plain.token(), Role.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null));
-        assertEquals(1, plain.contentLevel());
+        assertEquals(1, plain.contentFeatureLevel());
     }
 }

@@ -10,7 +10,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -35,20 +35,20 @@ class AuthorityRotationTest {
     }
 
     private static RotateSigningKey rotation(int generation) {
-        return rotation(SigningKey.AUTHORITY, generation, CROSS, SIGNER);
+        return rotation(SigningKeyType.AUTHORITY, generation, CROSS, SIGNER);
     }
 
     private static RotateSigningKey rotation(
-            SigningKey key, int generation, @Nullable Bytes cross, @Nullable Bytes signer) {
+            SigningKeyType key, int generation, @Nullable Bytes cross, @Nullable Bytes signer) {
         return new RotateSigningKey(
-                key, generation, 1, SECRET, NEXT, cross, signer, key == SigningKey.AUTHORITY ? 1 : 0);
+                key, generation, 1, SECRET, NEXT, cross, signer, key == SigningKeyType.AUTHORITY ? 1 : 0);
     }
 
-    private static UseSigningKey use(SigningKey key, int generation) {
+    private static UseSigningKey use(SigningKeyType key, int generation) {
         return new UseSigningKey(key, generation);
     }
 
-    private static RetireSigningKey retire(SigningKey key, int generation) {
+    private static RetireSigningKey retire(SigningKeyType key, int generation) {
         return new RetireSigningKey(key, generation);
     }
 
@@ -68,11 +68,11 @@ class AuthorityRotationTest {
         assertEquals(CROSS, published("authority-cross-2"));
         assertNotEquals(SIGNER, published("config-key"));
 
-        machine.apply(SYSTEM, use(SigningKey.AUTHORITY, 2)).orThrow();
+        machine.apply(SYSTEM, use(SigningKeyType.AUTHORITY, 2)).orThrow();
         assertEquals(SIGNER, published("config-key"));
         assertEquals(old, cluster().caCertificate());
 
-        machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, 1)).orThrow();
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
         assertEquals(NEXT, cluster().caCertificate());
         assertEquals(
                 "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
@@ -82,9 +82,9 @@ class AuthorityRotationTest {
 
     @Test
     void signerOfAnyGenerationGoesOver() {
-        machine.apply(SYSTEM, rotation(SigningKey.CONFIG, 2, null, null)).orThrow();
-        machine.apply(SYSTEM, use(SigningKey.CONFIG, 2)).orThrow();
-        machine.apply(SYSTEM, retire(SigningKey.CONFIG, 1)).orThrow();
+        machine.apply(SYSTEM, rotation(SigningKeyType.CONFIG, 2, null, null)).orThrow();
+        machine.apply(SYSTEM, use(SigningKeyType.CONFIG, 2)).orThrow();
+        machine.apply(SYSTEM, retire(SigningKeyType.CONFIG, 1)).orThrow();
         RotateSigningKey late = rotation(2);
         assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, late)), "it is for the key before");
         machine.apply(
@@ -92,7 +92,7 @@ class AuthorityRotationTest {
                         new RotateSigningKey(
                                 late.key(), 2, late.sealing(), late.secret(), late.publicKey(), CROSS, SIGNER, 2))
                 .orThrow();
-        machine.apply(SYSTEM, use(SigningKey.AUTHORITY, 2)).orThrow();
+        machine.apply(SYSTEM, use(SigningKeyType.AUTHORITY, 2)).orThrow();
 
         assertEquals(SIGNER, published("config-key-2"));
     }
@@ -100,26 +100,26 @@ class AuthorityRotationTest {
     @Test
     void keyForConfigurationsAndAuthorityAreNotRotatedAtOnce() {
         machine.apply(SYSTEM, rotation(2)).orThrow();
-        RotateSigningKey config = rotation(SigningKey.CONFIG, 2, null, null);
+        RotateSigningKey config = rotation(SigningKeyType.CONFIG, 2, null, null);
         assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
-        machine.apply(SYSTEM, use(SigningKey.AUTHORITY, 2)).orThrow();
+        machine.apply(SYSTEM, use(SigningKeyType.AUTHORITY, 2)).orThrow();
         assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
-        machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, 1)).orThrow();
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
         machine.apply(SYSTEM, config).orThrow();
         assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, rotation(3))));
-        machine.apply(SYSTEM, rotation(SigningKey.TOKEN, 2, null, null)).orThrow();
+        machine.apply(SYSTEM, rotation(SigningKeyType.TOKEN, 2, null, null)).orThrow();
     }
 
     @Test
     void tokensWithTheOldPinEndWithTheOldAuthority() {
         TokenId before = machine.token(1, Role.PEER, 2);
         machine.apply(SYSTEM, rotation(2)).orThrow();
-        machine.apply(SYSTEM, use(SigningKey.AUTHORITY, 2)).orThrow();
+        machine.apply(SYSTEM, use(SigningKeyType.AUTHORITY, 2)).orThrow();
         machine.now = machine.now.plusSeconds(1);
         TokenId after = machine.token(2, Role.PEER, 2);
         machine.join(before, 1).orThrow();
 
-        machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, 1)).orThrow();
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
 
         assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(before, 2)));
         machine.join(after, 3).orThrow();
@@ -129,14 +129,14 @@ class AuthorityRotationTest {
     void anAuthorityAndNothingElseComesWithCertificates() {
         Bytes large = Bytes.of(new byte[8193]);
         for (RotateSigningKey wrong : new RotateSigningKey[] {
-            rotation(SigningKey.AUTHORITY, 2, null, SIGNER),
-            rotation(SigningKey.AUTHORITY, 2, CROSS, null),
-            rotation(SigningKey.AUTHORITY, 2, large, SIGNER),
-            rotation(SigningKey.AUTHORITY, 2, CROSS, large),
-            rotation(SigningKey.AUTHORITY, 2, CROSS, Bytes.of(new byte[0])),
-            rotation(SigningKey.TOKEN, 2, CROSS, null),
-            rotation(SigningKey.CONFIG, 2, CROSS, SIGNER),
-            rotation(SigningKey.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
+            rotation(SigningKeyType.AUTHORITY, 2, null, SIGNER),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS, null),
+            rotation(SigningKeyType.AUTHORITY, 2, large, SIGNER),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS, large),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS, Bytes.of(new byte[0])),
+            rotation(SigningKeyType.TOKEN, 2, CROSS, null),
+            rotation(SigningKeyType.CONFIG, 2, CROSS, SIGNER),
+            rotation(SigningKeyType.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
         }) {
             assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, wrong)));
         }
@@ -147,8 +147,9 @@ class AuthorityRotationTest {
     void authorityIsRotatedAgainAndAgain() {
         for (int generation = 2; generation < 5; generation++) {
             machine.apply(SYSTEM, rotation(generation)).orThrow();
-            machine.apply(SYSTEM, use(SigningKey.AUTHORITY, generation)).orThrow();
-            machine.apply(SYSTEM, retire(SigningKey.AUTHORITY, generation - 1)).orThrow();
+            machine.apply(SYSTEM, use(SigningKeyType.AUTHORITY, generation)).orThrow();
+            machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, generation - 1))
+                    .orThrow();
         }
         assertEquals(
                 "[config-key]", machine.state.keyring().publicKeys().keySet().toString());

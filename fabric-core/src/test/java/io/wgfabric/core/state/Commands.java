@@ -54,7 +54,7 @@ public final class Commands {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
     public Outcome apply(Actor actor, Command command) {

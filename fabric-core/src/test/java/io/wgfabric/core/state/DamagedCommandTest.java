@@ -10,19 +10,19 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.codec.Codec;
@@ -53,7 +53,7 @@ class DamagedCommandTest {
                         Bytes.of(new byte[1]),
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new Operator(OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))),
                 new Commands().createToken(5, Role.PEER, 1),
                 new Command.RevokeToken(TokenId.of(1), true),
                 Commands.joinNode(TokenId.of(1), 9, Role.PEER),
@@ -62,8 +62,8 @@ class DamagedCommandTest {
                 new Command.QuarantineNode(NodeId.of(1), "lost"),
                 new Command.ReleaseNode(NodeId.of(1)),
                 new Command.RotateNodeKey(NodeId.of(1)),
-                new InternalCommand.PublishKey(NodeId.of(1), Plane.SPARE, Commands.key(77)),
-                new InternalCommand.AdvanceRotation(NodeId.of(1), Rotation.Phase.MOVE_OUT, false),
+                new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, Commands.key(77)),
+                new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
                 new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RaiseLevel(2),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"),
@@ -72,15 +72,15 @@ class DamagedCommandTest {
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
                         new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
                 new Command.CreateOperator(
-                        new Operator(OperatorId.of(2), "second", Operator.Access.VIEWER, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(2), "second", Operator.AccessLevel.VIEWER, Bytes.of(new byte[32]))),
                 new Command.RevokeOperator(OperatorId.of(1)),
                 new Command.ApproveNode(NodeId.of(1)),
                 new InternalCommand.EndQuarantine(NodeId.of(1), Commands.START),
                 new InternalCommand.RotateSigningKey(
-                        SigningKey.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
-                new InternalCommand.UseSigningKey(SigningKey.TOKEN, 2),
-                new Command.RetireSigningKey(SigningKey.TOKEN, 1),
-                new Command.SetMeshPolicy(new MeshPolicy(Topology.HUB, Duration.ofDays(30))),
+                        SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
+                new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, 2),
+                new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
+                new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
                 new Command.SetHub(NodeId.of(1), true),
                 new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),

@@ -8,8 +8,8 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Device;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.DeviceSpec;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.OperatorId;
@@ -40,10 +40,11 @@ class DeviceRulesTest {
         commands.apply(SYSTEM, server(100, 51_822)).orThrow();
     }
 
-    private Command server(int key, int port, Device... devices) {
+    private Command server(int key, int port, DeviceSpec... devices) {
         boolean imports = devices.length > 0;
         return new InternalCommand.SetGateways(
-                new Gateways(Commands.key(key), "vpn", port, imports ? List.of(Address.parse("10.8.0.1")) : List.of()),
+                new GatewaySettings(
+                        Commands.key(key), "vpn", port, imports ? List.of(Address.parse("10.8.0.1")) : List.of()),
                 List.of(NodeId.of(1)),
                 sealing,
                 SEALED,
@@ -52,8 +53,8 @@ class DeviceRulesTest {
     }
 
     /** @param where its addresses and the networks behind it */
-    private static Device device(int number, String... where) {
-        return new Device(
+    private static DeviceSpec device(int number, String... where) {
+        return new DeviceSpec(
                 NodeId.of(number),
                 new NodeName("d" + number),
                 Commands.key(number),
@@ -71,7 +72,7 @@ class DeviceRulesTest {
                 SEALED);
     }
 
-    private Command add(Device device) {
+    private Command add(DeviceSpec device) {
         return new InternalCommand.AddDevice(null, device, sealing);
     }
 
@@ -113,7 +114,7 @@ class DeviceRulesTest {
         assertRefused(Reason.KEY_TAKEN, ADMIN, add(device(100)));
         assertRefused(Reason.ADDRESS_TAKEN, ADMIN, add(device(2, "10.0.0.2")));
         assertRefused(Reason.ADDRESS_TAKEN, ADMIN, new Command.ReleaseAddress(Address.parse("10.0.0.2")));
-        assertRefused(Reason.NAME_TAKEN, ADMIN, new Command.RenameNode(NodeId.of(1), Gateways.NAME));
+        assertRefused(Reason.NAME_TAKEN, ADMIN, new Command.RenameNode(NodeId.of(1), GatewaySettings.RESERVED_NAME));
         assertRefused(Reason.INVALID, SYSTEM, server(101, 51_822));
     }
 
@@ -143,9 +144,9 @@ class DeviceRulesTest {
         commands.apply(
                         ADMIN,
                         new Command.ApproveRoutes(
-                                NodeId.of(3), commands.node(2).routes().approved(), true))
+                                NodeId.of(3), commands.node(2).routing().approved(), true))
                 .orThrow();
-        assertEquals(List.of(), commands.node(3).routes().carried());
+        assertEquals(List.of(), commands.node(3).routing().activeRoutes());
         assertEquals(commands.state, Codec.decodeState(Codec.encode(commands.state)));
     }
 }

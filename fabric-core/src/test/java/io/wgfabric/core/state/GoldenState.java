@@ -18,28 +18,28 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
+import io.wgfabric.api.NodeRouting;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.PolicyVersion;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Routing;
-import io.wgfabric.api.Sealing;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
@@ -82,11 +82,11 @@ public final class GoldenState {
 
     /** Returns a state as it was written before the sealing key could be rotated. */
     public static State state() {
-        return state(Sealing.FIRST, TreePMap.empty());
+        return state(SealingKeyState.INITIAL, TreePMap.empty());
     }
 
     public static State sealed() {
-        return state(new Sealing(2, TreePMap.singleton(NODE, Bytes.parseHex("01aacc"))), TreePMap.empty());
+        return state(new SealingKeyState(2, TreePMap.singleton(NODE, Bytes.parseHex("01aacc"))), TreePMap.empty());
     }
 
     /**
@@ -101,11 +101,11 @@ public final class GoldenState {
                 manager.id(),
                 manager.name(),
                 manager.tags(),
-                new Node.Origin(
+                new Node.Enrollment(
                         manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
-                new Node.Standing(Node.State.QUARANTINED, TIME, "lost", LATER, operator),
-                new Node.Keying(manager.keys(), null, null),
-                new Node.Reach(manager.endpoints(), manager.services(), null));
+                new Node.Status(Node.State.QUARANTINED, TIME, "lost", LATER, operator),
+                new Node.KeyState(manager.keys(), null, null),
+                new Node.Connectivity(manager.endpoints(), manager.services(), null));
         Token waits = new Token(
                 TokenId.of(6),
                 Role.PEER,
@@ -125,10 +125,10 @@ public final class GoldenState {
                 NodeId.of(77),
                 new NodeName("gone"),
                 new TreeSet<>(),
-                new Node.Origin(Role.PEER, List.of(), TOKEN, TIME, false, null),
-                new Node.Standing(Node.State.PENDING, TIME, "waits for approval", null, operator),
-                new Node.Keying(new NodeKeys(key(6), key(7)), null, null),
-                new Node.Reach(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+                new Node.Enrollment(Role.PEER, List.of(), TOKEN, TIME, false, null),
+                new Node.Status(Node.State.PENDING, TIME, "waits for approval", null, operator),
+                new Node.KeyState(new NodeKeys(key(6), key(7)), null, null),
+                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
         return States.changed(plain, draft -> {
             draft.changeNode(cutOff);
             draft.tokens = draft.tokens.plus(waits.id(), waits);
@@ -141,12 +141,13 @@ public final class GoldenState {
         State plain = state();
         Node manager = Objects.requireNonNull(plain.nodes().get(NODE));
         List<Prefix> offered = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        Node router = manager.withRouting(new Routing(true, offered, offered.subList(0, 1)))
+        Node router = manager.withRouting(new NodeRouting(true, offered, offered.subList(0, 1)))
                 .withKeys(manager.keys(), LATER);
         NodeId other = NodeId.of(0x7fff_ffff_ffff_ffffL);
-        Node untold = Objects.requireNonNull(plain.nodes().get(other)).withRouting(new Routing(null, offered, offered));
-        Cluster cluster =
-                Objects.requireNonNull(plain.cluster()).withMesh(new MeshPolicy(Topology.HUB, Duration.ofDays(30)));
+        Node untold =
+                Objects.requireNonNull(plain.nodes().get(other)).withRouting(new NodeRouting(null, offered, offered));
+        Cluster cluster = Objects.requireNonNull(plain.cluster())
+                .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
         return with(
                 cluster,
                 plain.keyring().secrets(),
@@ -157,11 +158,12 @@ public final class GoldenState {
     private static State preshared() {
         State plain = state();
         Node manager = Objects.requireNonNull(plain.nodes().get(NODE));
-        NodeKeys keys = manager.keys().with(Plane.SPARE, manager.keys().spare(), 2);
+        NodeKeys keys =
+                manager.keys().withKey(InterfaceSlot.SPARE, manager.keys().spare(), 2);
         return with(
-                Objects.requireNonNull(plain.cluster()).withPresharedKeys(new PresharedKeys(2, true)),
+                Objects.requireNonNull(plain.cluster()).withPresharedKeys(new PresharedKeyState(2, true)),
                 plain.keyring().secrets().plus(PresharedKeyRules.nameOf(2), Bytes.parseHex("0102")),
-                plain.nodes().plus(NODE, manager.withKeys(keys.with(Plane.MAIN, keys.main(), 1), LATER)));
+                plain.nodes().plus(NODE, manager.withKeys(keys.withKey(InterfaceSlot.MAIN, keys.main(), 1), LATER)));
     }
 
     /** Returns a state with an access policy, and none before it. */
@@ -188,7 +190,9 @@ public final class GoldenState {
 
     /** Returns a state in the middle of a rotation of a signing key. */
     private static State signing() {
-        return state(Sealing.FIRST, TreePMap.singleton(SigningKey.TOKEN, new SigningKeys(1, 2, 2, LATER)));
+        return state(
+                SealingKeyState.INITIAL,
+                TreePMap.singleton(SigningKeyType.TOKEN, new SigningKeyGenerations(1, 2, 2, LATER)));
     }
 
     private static State withBypassedHub() {
@@ -197,7 +201,7 @@ public final class GoldenState {
         return with(
                 Objects.requireNonNull(plain.cluster()),
                 plain.keyring().secrets(),
-                plain.nodes().plus(NODE, hub.withRouting(hub.routes().withBypassed(true))));
+                plain.nodes().plus(NODE, hub.withRouting(hub.routing().withBypassed(true))));
     }
 
     private static State withDevice() {
@@ -207,39 +211,39 @@ public final class GoldenState {
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 new TreeSet<>(),
-                new Node.Origin(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
-                new Node.Standing(Node.State.ACTIVE, TIME, "joined", null, null),
-                new Node.Keying(new NodeKeys(key(9), key(9)), null, null),
-                new Node.Reach(NodeEndpoints.NONE, null, new Routing(null, site, site, site, NODE, null)));
+                new Node.Enrollment(Role.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
+                new Node.Status(Node.State.ACTIVE, TIME, "joined", null, null),
+                new Node.KeyState(new NodeKeys(key(9), key(9)), null, null),
+                new Node.Connectivity(NodeEndpoints.NONE, null, new NodeRouting(null, site, site, site, NODE, null)));
         return with(
                 Objects.requireNonNull(plain.cluster()).withGateways(GoldenValues.GATEWAYS),
                 plain.keyring().secrets(),
                 plain.nodes().plus(device.id(), device));
     }
 
-    private static State state(Sealing sealing, TreePMap<SigningKey, SigningKeys> signing) {
+    private static State state(SealingKeyState sealing, TreePMap<SigningKeyType, SigningKeyGenerations> signing) {
         Node manager = new Node(
                 NODE,
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
-                new Node.Origin(
+                new Node.Enrollment(
                         Role.MGMT,
                         List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
                         TOKEN,
                         TIME,
                         false,
                         null),
-                new Node.Standing(Node.State.ACTIVE, LATER, "joined", null, null),
-                new Node.Keying(KEYS, null, new Rotation(Rotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
-                new Node.Reach(ENDPOINTS, SERVICES, null));
+                new Node.Status(Node.State.ACTIVE, LATER, "joined", null, null),
+                new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
+                new Node.Connectivity(ENDPOINTS, SERVICES, null));
         Node peer = new Node(
                 NodeId.of(0x7fff_ffff_ffff_ffffL),
                 new NodeName("p1"),
                 new TreeSet<>(),
-                new Node.Origin(Role.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
-                new Node.Standing(Node.State.QUARANTINED, LATER, "lost", null, null),
-                new Node.Keying(new NodeKeys(key(4), key(5)), null, null),
-                new Node.Reach(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+                new Node.Enrollment(Role.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
+                new Node.Status(Node.State.QUARANTINED, LATER, "lost", null, null),
+                new Node.KeyState(new NodeKeys(key(4), key(5)), null, null),
+                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
 
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : List.of(manager, peer)) {
@@ -331,7 +335,7 @@ public final class GoldenState {
     private static AuditChain audit(@Nullable String manager) {
         return AuditChain.empty()
                 .append(
-                        Limits.AUDIT_ENTRIES,
+                        Limits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 new Revision(41),
@@ -345,7 +349,7 @@ public final class GoldenState {
                                 manager,
                                 AuditChain.START))
                 .append(
-                        Limits.AUDIT_ENTRIES,
+                        Limits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
                                 0,
                                 new Revision(42),

@@ -134,7 +134,7 @@ class LevelTest {
                 machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(null)));
 
         assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(refused));
-        assertEquals(2, Objects.requireNonNull(machine.node(1).services()).supports());
+        assertEquals(2, Objects.requireNonNull(machine.node(1).services()).maxFeatureLevel());
     }
 
     @Test
@@ -175,7 +175,7 @@ class LevelTest {
                 new io.wgfabric.api.Operator(
                         io.wgfabric.api.OperatorId.of(1),
                         "admin",
-                        io.wgfabric.api.Operator.Access.ADMIN,
+                        io.wgfabric.api.Operator.AccessLevel.ADMIN,
                         io.wgfabric.api.Bytes.of(new byte[32])));
     }
 

@@ -10,16 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.netmap.Netmap;
@@ -72,7 +72,7 @@ class MeshTest {
     }
 
     private Outcome topology(Topology topology) {
-        return commands.apply(SYSTEM, new Command.SetMeshPolicy(new MeshPolicy(topology, null)));
+        return commands.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)));
     }
 
     private Netmap netmap() {
@@ -197,17 +197,17 @@ class MeshTest {
 
     @Test
     void keysAreAsOldAsTheirMainPlane() {
-        assertEquals(commands.node(1).joined(), commands.node(1).keysFrom());
+        assertEquals(commands.node(1).joined(), commands.node(1).keysValidSince());
         NodeId node = NodeId.of(1);
         commands.now = commands.now.plus(Duration.ofDays(1));
         commands.apply(SYSTEM, new Command.RotateNodeKey(node)).orThrow();
-        commands.apply(itself(1), new InternalCommand.PublishKey(node, Plane.SPARE, Commands.key(71)))
+        commands.apply(itself(1), new InternalCommand.PublishKey(node, InterfaceSlot.SPARE, Commands.key(71)))
                 .orThrow();
-        assertEquals(commands.node(1).joined(), commands.node(1).keysFrom());
+        assertEquals(commands.node(1).joined(), commands.node(1).keysValidSince());
         commands.apply(SYSTEM, new InternalCommand.AdvanceRotation(node, Phase.MOVE_OUT, false))
                 .orThrow();
-        commands.apply(itself(1), new InternalCommand.PublishKey(node, Plane.MAIN, Commands.key(72)))
+        commands.apply(itself(1), new InternalCommand.PublishKey(node, InterfaceSlot.MAIN, Commands.key(72)))
                 .orThrow();
-        assertEquals(commands.now, commands.node(1).keysFrom());
+        assertEquals(commands.now, commands.node(1).keysValidSince());
     }
 }

@@ -115,7 +115,7 @@ class NodeChangesTest {
         machine.now = machine.now.plus(Duration.ofDays(100));
         Node before = machine.node(1);
         submit(new RenewNode(NodeId.of(1))).orThrow();
-        assertEquals(machine.now, machine.node(1).standing().since());
+        assertEquals(machine.now, machine.node(1).status().since());
         assertEquals(before.addresses(), machine.node(1).addresses());
         submit(new Command.QuarantineNode(NodeId.of(1), "lost")).orThrow();
         assertEquals(Reason.NODE_WRONG_STATE, refused(new RenewNode(NodeId.of(1))));

@@ -12,7 +12,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
@@ -37,7 +37,7 @@ class OperatorTest {
         return new Actor(Actor.Kind.OPERATOR, OperatorId.of(id).text(), "");
     }
 
-    private static Command.CreateOperator create(long id, String name, Access access) {
+    private static Command.CreateOperator create(long id, String name, AccessLevel access) {
         return new Command.CreateOperator(new Operator(OperatorId.of(id), name, access, Bytes.of(new byte[32])));
     }
 
@@ -48,26 +48,26 @@ class OperatorTest {
     @Test
     void personMayDoWhatHisAccessSays_whileThereIsAProvider() {
         machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST)).orThrow();
-        Actor admin = Actor.person(Access.ADMIN, "alice", "");
+        Actor admin = Actor.user(AccessLevel.ADMIN, "alice", "");
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(admin, machine.createToken(7, Role.PEER, 1))));
 
         machine.apply(operator(1), new Command.SetIdentityProvider(GoldenValues.PROVIDER))
                 .orThrow();
 
-        machine.apply(admin, create(2, "second", Access.VIEWER)).orThrow();
-        Actor operator = Actor.person(Access.OPERATOR, "admin:bob", "");
+        machine.apply(admin, create(2, "second", AccessLevel.VIEWER)).orThrow();
+        Actor operator = Actor.user(AccessLevel.OPERATOR, "admin:bob", "");
         machine.apply(operator, machine.createToken(7, Role.PEER, 1)).orThrow();
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator, new Command.SetIdentityProvider(null))));
         assertEquals(
                 Reason.NOT_ALLOWED,
-                reasonOf(
-                        machine.apply(Actor.person(Access.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1))));
+                reasonOf(machine.apply(
+                        Actor.user(AccessLevel.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1))));
     }
 
     @Test
     void createdOperatorMayDoWhatHisAccessSays() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
-        machine.apply(operator(1), create(3, "third", Access.VIEWER)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(3, "third", AccessLevel.VIEWER)).orThrow();
 
         machine.apply(operator(2), machine.createToken(7, Role.PEER, 1)).orThrow();
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(3), machine.createToken(8, Role.PEER, 1))));
@@ -75,17 +75,17 @@ class OperatorTest {
 
     @ParameterizedTest
     @EnumSource(names = {"VIEWER", "OPERATOR"})
-    void onlyAnAdminManagesOperators(Access access) {
+    void onlyAnAdminManagesOperators(AccessLevel access) {
         machine.apply(operator(1), create(2, "second", access)).orThrow();
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), create(3, "third", Access.VIEWER))));
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), create(3, "third", AccessLevel.VIEWER))));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), revoke(1))));
     }
 
     /** A manager has the sealing key, and with it can make an admin of whomever it likes. */
     @Test
     void onlyAnAdminOrAManagerLetsManagersIn() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
         machine.apply(operator(2), machine.createToken(6, Role.MGMT, 9)).orThrow(); // as it was before level 4
         machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.FAIR)).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
@@ -111,16 +111,16 @@ class OperatorTest {
         machine.apply(SYSTEM, machine.createToken(6, Role.MGMT, 1)).orThrow();
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, create(2, "second", Access.ADMIN))));
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, create(2, "second", AccessLevel.ADMIN))));
         machine.apply(SYSTEM, new InternalCommand.RaiseLevel(Levels.LASTING)).orThrow();
-        machine.apply(manager, create(2, "second", Access.ADMIN)).orThrow();
+        machine.apply(manager, create(2, "second", AccessLevel.ADMIN)).orThrow();
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, revoke(1))));
         machine.apply(operator(2), revoke(1)).orThrow();
     }
 
     @Test
     void revokedOperatorsCommandIsRefusedWhenItCameBefore() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
         machine.apply(operator(1), revoke(2)).orThrow();
 
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), machine.createToken(7, Role.PEER, 1))));
@@ -130,40 +130,42 @@ class OperatorTest {
 
     @Test
     void lastAdminStays() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
         assertEquals(Reason.LAST_ADMIN, reasonOf(machine.apply(operator(1), revoke(1))));
 
-        machine.apply(operator(1), create(3, "third", Access.ADMIN)).orThrow();
+        machine.apply(operator(1), create(3, "third", AccessLevel.ADMIN)).orThrow();
         machine.apply(operator(3), revoke(1)).orThrow();
         assertEquals(Reason.LAST_ADMIN, reasonOf(machine.apply(operator(3), revoke(3))));
     }
 
     @Test
     void idAndNameAreOneOperatorsAlone() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
 
-        assertEquals(Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(2, "other", Access.ADMIN))));
-        assertEquals(Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(3, "second", Access.ADMIN))));
+        assertEquals(
+                Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(2, "other", AccessLevel.ADMIN))));
+        assertEquals(
+                Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(3, "second", AccessLevel.ADMIN))));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a b", "a\u0007", "\u00e9", "\u007f"})
     void nameIsPlain(String name) {
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(operator(1), create(2, name, Access.VIEWER))));
+        assertEquals(Reason.INVALID, reasonOf(machine.apply(operator(1), create(2, name, AccessLevel.VIEWER))));
     }
 
     @Test
     void operatorsAreLimited() {
-        for (int i = 2; i <= Limits.OPERATORS; i++) {
-            machine.apply(operator(1), create(i, "o" + i, Access.VIEWER)).orThrow();
+        for (int i = 2; i <= Limits.MAX_OPERATORS; i++) {
+            machine.apply(operator(1), create(i, "o" + i, AccessLevel.VIEWER)).orThrow();
         }
 
-        assertEquals(Reason.LIMIT_REACHED, reasonOf(machine.apply(operator(1), create(0, "more", Access.VIEWER))));
+        assertEquals(Reason.LIMIT_REACHED, reasonOf(machine.apply(operator(1), create(0, "more", AccessLevel.VIEWER))));
     }
 
     @Test
     void auditNamesTheOperatorAndNotHisHash() {
-        machine.apply(operator(1), create(2, "second", Access.OPERATOR)).orThrow();
+        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
 
         String last = machine.state.auditEntries().stream()
                 .reduce((a, b) -> b)

@@ -10,14 +10,14 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.Json;
@@ -56,11 +56,11 @@ class PresharedKeysTest {
         return commands.apply(SYSTEM, new SetPresharedKeys(generation, 0, null));
     }
 
-    private PresharedKeys now() {
+    private PresharedKeyState now() {
         return Objects.requireNonNull(commands.state.cluster()).presharedKeys();
     }
 
-    private void publish(long node, Plane plane) {
+    private void publish(long node, InterfaceSlot plane) {
         Actor itself = new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
         commands.apply(itself, new PublishKey(NodeId.of(node), plane, Commands.key(keys++)))
                 .orThrow();
@@ -68,20 +68,20 @@ class PresharedKeysTest {
 
     private void rotate(long node) {
         commands.apply(SYSTEM, new RotateNodeKey(NodeId.of(node))).orThrow();
-        publish(node, Plane.SPARE);
-        advance(node, Rotation.Phase.MOVE_OUT);
-        publish(node, Plane.MAIN);
-        advance(node, Rotation.Phase.MOVE_BACK);
+        publish(node, InterfaceSlot.SPARE);
+        advance(node, KeyRotation.Phase.MOVE_OUT);
+        publish(node, InterfaceSlot.MAIN);
+        advance(node, KeyRotation.Phase.MOVE_BACK);
     }
 
-    private void advance(long node, Rotation.Phase from) {
+    private void advance(long node, KeyRotation.Phase from) {
         commands.apply(SYSTEM, new AdvanceRotation(NodeId.of(node), from, false))
                 .orThrow();
     }
 
     private List<Integer> generations(long node) {
         NodeKeys of = commands.node(node).keys();
-        return List.of(of.generation(Plane.MAIN), of.generation(Plane.SPARE));
+        return List.of(of.generation(InterfaceSlot.MAIN), of.generation(InterfaceSlot.SPARE));
     }
 
     private List<String> secrets() {
@@ -90,20 +90,20 @@ class PresharedKeysTest {
 
     @Test
     void keysCarryTheGenerationOfTheTimeWhenTheyArePublished() {
-        assertEquals(PresharedKeys.NEVER, now());
+        assertEquals(PresharedKeyState.INITIAL, now());
         on(1).orThrow();
         commands.join(token, 2).orThrow();
         assertEquals(List.of(0, 0), generations(1));
         assertEquals(List.of(1, 1), generations(2));
 
         commands.apply(SYSTEM, new RotateNodeKey(NodeId.of(1))).orThrow();
-        publish(1, Plane.SPARE);
+        publish(1, InterfaceSlot.SPARE);
         assertEquals(List.of(0, 1), generations(1));
         off(1).orThrow();
-        advance(1, Rotation.Phase.MOVE_OUT);
-        publish(1, Plane.MAIN);
+        advance(1, KeyRotation.Phase.MOVE_OUT);
+        publish(1, InterfaceSlot.MAIN);
         assertEquals(List.of(0, 1), generations(1));
-        assertEquals(new PresharedKeys(1, false), now());
+        assertEquals(new PresharedKeyState(1, false), now());
     }
 
     @Test
@@ -129,10 +129,10 @@ class PresharedKeysTest {
     @Test
     void whatIsSoAlreadyChangesNothing() {
         off(0).orThrow();
-        assertEquals(PresharedKeys.NEVER, now());
+        assertEquals(PresharedKeyState.INITIAL, now());
         on(1).orThrow();
         on(2).orThrow();
-        assertEquals(new PresharedKeys(1, true), now());
+        assertEquals(new PresharedKeyState(1, true), now());
         assertEquals(List.of("preshared-key-1"), secrets());
     }
 
@@ -144,7 +144,7 @@ class PresharedKeysTest {
                 Reason.INVALID, reasonOf(commands.apply(SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])))));
         on(1).orThrow();
         assertEquals(Reason.SEALING_OUTDATED, reasonOf(off(2)));
-        assertEquals(new PresharedKeys(1, true), now());
+        assertEquals(new PresharedKeyState(1, true), now());
     }
 
     @Test
@@ -159,7 +159,7 @@ class PresharedKeysTest {
     @Test
     void whatAJoiningNodeSaysOfGenerationsIsIgnored() {
         var join = Commands.joinNode(token, 7, Role.PEER);
-        assertEquals(join.keys(), Commands.keys(7).of(0));
+        assertEquals(join.keys(), Commands.keys(7).withGeneration(0));
         assertEquals(
                 join,
                 new JoinNode(
@@ -167,7 +167,7 @@ class PresharedKeysTest {
                         join.node(),
                         join.role(),
                         join.name(),
-                        Commands.keys(7).of(9),
+                        Commands.keys(7).withGeneration(9),
                         join.endpoints(),
                         join.services()));
     }

@@ -46,13 +46,13 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
                 .orThrow();
         Instant until = Commands.START.plus(TWO_HOURS);
-        assertEquals(until, commands.node(1).standing().until());
+        assertEquals(until, commands.node(1).status().until());
         commands.now = until.minusMillis(1);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(end(until)));
         commands.now = until;
         end(until).orThrow();
         assertTrue(commands.node(1).isActive());
-        assertNull(commands.node(1).standing().until());
+        assertNull(commands.node(1).status().until());
         AuditEntry newest = commands.state.audit().entries().lastEntry().getValue();
         assertEquals("end-quarantine", newest.action());
         assertEquals("quarantined for: odd", newest.detail());
@@ -79,7 +79,7 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd indeed")).orThrow();
         commands.now = Commands.START.plus(TWO_HOURS);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(end(Commands.START.plus(TWO_HOURS))));
-        assertEquals("odd indeed", commands.node(1).standing().cause());
+        assertEquals("odd indeed", commands.node(1).status().cause());
         assertEquals(
                 Reason.NODE_WRONG_STATE,
                 reasonOf(commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "for ever", TWO_HOURS))));
@@ -91,17 +91,16 @@ class QuarantineTest {
         commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
                 .orThrow();
         commands.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
-        assertNull(commands.node(1).standing().until());
+        assertNull(commands.node(1).status().until());
         assertEquals(
-                "its token " + token + " was revoked",
-                commands.node(1).standing().cause());
+                "its token " + token + " was revoked", commands.node(1).status().cause());
     }
 
     @Test
     void periodsThatCannotBeAreRefused() {
         raised(1);
         for (Duration period :
-                new Duration[] {Duration.ZERO, Duration.ofSeconds(-1), Limits.QUARANTINE.plusMillis(1)}) {
+                new Duration[] {Duration.ZERO, Duration.ofSeconds(-1), Limits.MAX_QUARANTINE_DURATION.plusMillis(1)}) {
             assertEquals(
                     Reason.INVALID, reasonOf(commands.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", period))));
         }

@@ -12,15 +12,15 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import java.util.Objects;
@@ -132,7 +132,7 @@ class RecoveryTest {
 
     @Test
     void tooLongAReasonIsRefused() {
-        Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(Limits.REASON_LENGTH + 1));
+        Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(Limits.MAX_REASON_LENGTH + 1));
 
         assertEquals(Reason.INVALID, reasonOf(commands.apply(SYSTEM, command)));
     }
@@ -140,18 +140,18 @@ class RecoveryTest {
     @Test
     void rotationOfADroppedManagerEndsAndTheNextBegins() {
         commands.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(2))).orThrow();
-        commands.apply(SYSTEM, new InternalCommand.PublishKey(NodeId.of(2), Plane.SPARE, Commands.key(1)))
+        commands.apply(SYSTEM, new InternalCommand.PublishKey(NodeId.of(2), InterfaceSlot.SPARE, Commands.key(1)))
                 .orThrow();
         commands.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(8))).orThrow();
-        assertEquals(Rotation.Phase.WAITING, phase(8));
+        assertEquals(KeyRotation.Phase.WAITING, phase(8));
 
         commands.apply(SYSTEM, recover(2, 1)).orThrow();
 
-        assertEquals(Rotation.Phase.REKEY_SPARE, phase(8));
+        assertEquals(KeyRotation.Phase.REKEY_SPARE, phase(8));
         assertNull(commands.node(1).rotation());
     }
 
-    private Rotation.Phase phase(long node) {
+    private KeyRotation.Phase phase(long node) {
         return Objects.requireNonNull(commands.node(node).rotation()).phase();
     }
 

@@ -39,11 +39,11 @@ class RemovedManagerTest {
     @Test
     void oldestRemovedManagersMakeRoom() {
         join(1, Role.MGMT);
-        for (int i = 0; i <= Limits.REMOVED_MANAGERS; i++) {
+        for (int i = 0; i <= Limits.MAX_REMOVED_MANAGERS; i++) {
             joinAndRemove(10 + i, Role.MGMT);
         }
         assertEquals(
-                Limits.REMOVED_MANAGERS, commands.state.removed().managers().size());
+                Limits.MAX_REMOVED_MANAGERS, commands.state.removed().managers().size());
         assertFalse(commands.state.removed().managers().containsKey(NodeId.of(10)));
         assertTrue(commands.state.removed().managers().containsKey(NodeId.of(11)));
     }

@@ -53,14 +53,14 @@ class RemovedNodesTest {
 
     @Test
     void theOldestMakeRoom() {
-        for (int i = 1; i <= Limits.REMOVED_NODES + 3; i++) {
+        for (int i = 1; i <= Limits.MAX_TOMBSTONES + 3; i++) {
             commands.now = commands.now.plusMillis(1);
             joinAndRemove(i);
         }
         List<NodeId> shown = shown();
-        assertEquals(Limits.REMOVED_NODES, shown.size());
+        assertEquals(Limits.MAX_TOMBSTONES, shown.size());
         assertEquals(NodeId.of(4), shown.get(0));
-        assertEquals(NodeId.of(Limits.REMOVED_NODES + 3L), shown.get(shown.size() - 1));
+        assertEquals(NodeId.of(Limits.MAX_TOMBSTONES + 3L), shown.get(shown.size() - 1));
     }
 
     @Test
@@ -68,7 +68,7 @@ class RemovedNodesTest {
         joinAndRemove(1);
         token = commands.token(2, Role.PEER, 0);
         commands.join(token, 2).orThrow();
-        commands.now = commands.now.plus(Limits.REMOVED_NODES_FOR).minusMillis(1);
+        commands.now = commands.now.plus(Limits.TOMBSTONE_RETENTION).minusMillis(1);
         commands.apply(
                         SYSTEM,
                         new InternalCommand.UpdateNode(

@@ -40,33 +40,33 @@ class RequestTableTest {
 
     @Test
     void youngAnswerIsKeptHoweverManyCome_andAnOldOneMakesRoom() {
-        int many = Limits.REMEMBERED_REQUESTS + 5_000;
+        int many = Limits.MIN_RETAINED_OUTCOMES + 5_000;
         RequestTable table = grow(RequestTable.empty(), 0, many, START);
         assertEquals(many, table.order().size());
         assertNotNull(table.find(asked(0)));
 
-        Instant almost = START.plus(Limits.REMEMBERED_FOR).minusMillis(1);
+        Instant almost = START.plus(Limits.OUTCOME_RETENTION).minusMillis(1);
         assertNotNull(grow(table, many, many + 1, almost).find(asked(0)));
 
-        Instant later = START.plus(Limits.REMEMBERED_FOR);
+        Instant later = START.plus(Limits.OUTCOME_RETENTION);
         RequestTable shrinking = grow(table, many, many + 1, later);
         assertNull(shrinking.find(asked(0)));
         assertNull(shrinking.find(asked(1)), "two go for each that comes");
         assertNotNull(shrinking.find(asked(2)));
         RequestTable shrunk = grow(table, many, many + 6_000, later);
-        assertEquals(Limits.REMEMBERED_REQUESTS, shrunk.order().size());
+        assertEquals(Limits.MIN_RETAINED_OUTCOMES, shrunk.order().size());
         assertEquals(shrunk.order().size(), shrunk.answers().size());
     }
 
     @Test
     void fewAnswersAreKeptForEver() {
-        RequestTable table = grow(RequestTable.empty(), 0, Limits.REMEMBERED_REQUESTS, START);
+        RequestTable table = grow(RequestTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, START);
         assertNotNull(table.find(asked(0)));
         RequestTable later = grow(
                 RequestTable.empty(),
                 0,
-                Limits.REMEMBERED_REQUESTS,
-                START.plus(Limits.REMEMBERED_FOR.multipliedBy(99)));
+                Limits.MIN_RETAINED_OUTCOMES,
+                START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99)));
         assertNotNull(later.find(asked(0)));
     }
 
@@ -77,9 +77,9 @@ class RequestTableTest {
                 new Envelope(START, Commands.SYSTEM, new RequestId("first"), commands.createToken(1, Role.PEER, 1));
         Outcome answered = commands.apply(first);
         int begin = 1_000;
-        RequestTable full = grow(commands.state.requests(), begin, begin + Limits.REMEMBERED_AT_MOST - 2, START);
+        RequestTable full = grow(commands.state.requests(), begin, begin + Limits.MAX_RETAINED_OUTCOMES - 2, START);
         State before = States.with(commands.state, full);
-        assertEquals(Limits.REMEMBERED_AT_MOST, full.order().size());
+        assertEquals(Limits.MAX_RETAINED_OUTCOMES, full.order().size());
 
         Envelope second =
                 new Envelope(START, Commands.SYSTEM, new RequestId("second"), commands.createToken(2, Role.PEER, 1));
@@ -90,7 +90,7 @@ class RequestTableTest {
                 answered, Machine.apply(before, first, Codec.fingerprint(first)).outcome());
 
         Envelope later =
-                new Envelope(START.plus(Limits.REMEMBERED_FOR), Commands.SYSTEM, second.request(), second.command());
+                new Envelope(START.plus(Limits.OUTCOME_RETENTION), Commands.SYSTEM, second.request(), second.command());
         assertTrue(Machine.apply(before, later, Codec.fingerprint(later)).outcome() instanceof Outcome.Accepted);
     }
 }

@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
-import io.wgfabric.api.Rotation.Phase;
 import io.wgfabric.api.TokenId;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +32,7 @@ class RotationTest {
     }
 
     private @Nullable Phase phase(long node) {
-        Rotation rotation = commands.node(node).rotation();
+        KeyRotation rotation = commands.node(node).rotation();
         return rotation == null ? null : rotation.phase();
     }
 
@@ -40,7 +40,7 @@ class RotationTest {
         return commands.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(node)));
     }
 
-    private Outcome publish(long node, Plane plane, long key) {
+    private Outcome publish(long node, InterfaceSlot plane, long key) {
         return commands.apply(
                 new Actor(Actor.Kind.PEER, NodeId.of(node).text(), ""),
                 new InternalCommand.PublishKey(NodeId.of(node), plane, key(key)));
@@ -54,12 +54,12 @@ class RotationTest {
     void aRotationChangesBothKeysInItsPhases() {
         rotate(1).orThrow();
         assertEquals(Phase.REKEY_SPARE, phase(1));
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         assertEquals(Phase.MOVE_OUT, phase(1));
         assertEquals(key(11), commands.node(1).keys().spare());
         advance(1, Phase.MOVE_OUT, false).orThrow();
         assertEquals(Phase.REKEY_MAIN, phase(1));
-        publish(1, Plane.MAIN, 12).orThrow();
+        publish(1, InterfaceSlot.MAIN, 12).orThrow();
         assertEquals(Phase.MOVE_BACK, phase(1));
         advance(1, Phase.MOVE_BACK, false).orThrow();
         assertNull(phase(1));
@@ -68,21 +68,21 @@ class RotationTest {
 
     @Test
     void aPlaneIsOnlyRekeyedInItsPhase() {
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, Plane.MAIN, 11)));
+        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
         rotate(1).orThrow();
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, Plane.MAIN, 11)));
-        publish(1, Plane.SPARE, 11).orThrow();
-        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, Plane.MAIN, 12)));
+        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 11)));
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
+        assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(publish(1, InterfaceSlot.MAIN, 12)));
     }
 
     @Test
     void aRotationWaitsWhileAnotherUsesTheSparePlanes() {
         rotate(1).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         rotate(2).orThrow();
         assertEquals(Phase.WAITING, phase(2));
         advance(1, Phase.MOVE_OUT, false).orThrow();
-        publish(1, Plane.MAIN, 12).orThrow();
+        publish(1, InterfaceSlot.MAIN, 12).orThrow();
         assertEquals(Phase.WAITING, phase(2));
         advance(1, Phase.MOVE_BACK, false).orThrow();
         assertEquals(Phase.REKEY_SPARE, phase(2));
@@ -92,9 +92,9 @@ class RotationTest {
     void rotationsThatBeganTogetherMoveOutTogether() {
         rotate(1).orThrow();
         rotate(2).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         assertEquals(Phase.READY, phase(1));
-        publish(2, Plane.SPARE, 21).orThrow();
+        publish(2, InterfaceSlot.SPARE, 21).orThrow();
         assertEquals(Phase.MOVE_OUT, phase(1));
         assertEquals(Phase.MOVE_OUT, phase(2));
     }
@@ -103,7 +103,7 @@ class RotationTest {
     void whoIsReadyGoesOnWhenTheOtherGivesUp() {
         rotate(1).orThrow();
         rotate(2).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         advance(2, Phase.REKEY_SPARE, true).orThrow();
         assertNull(phase(2));
         assertEquals(Phase.MOVE_OUT, phase(1));
@@ -112,7 +112,7 @@ class RotationTest {
     @Test
     void aRotationThatIsGivenUpMovesItsPairsBack() {
         rotate(1).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         advance(1, Phase.MOVE_OUT, true).orThrow();
         assertEquals(Phase.MOVE_BACK, phase(1));
         assertEquals(Commands.keys(1).main(), commands.node(1).keys().main());
@@ -123,7 +123,7 @@ class RotationTest {
     @Test
     void aRemovedNodeLetsTheOthersGoOn() {
         rotate(1).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         rotate(2).orThrow();
         commands.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
         assertEquals(Phase.REKEY_SPARE, phase(2));
@@ -132,7 +132,7 @@ class RotationTest {
     @Test
     void anAdvanceThatComesTwiceIsRefusedTheSecondTime() {
         rotate(1).orThrow();
-        publish(1, Plane.SPARE, 11).orThrow();
+        publish(1, InterfaceSlot.SPARE, 11).orThrow();
         advance(1, Phase.MOVE_OUT, false).orThrow();
         assertEquals(Reason.ROTATION_WRONG_PHASE, reasonOf(advance(1, Phase.MOVE_OUT, false)));
     }
@@ -142,7 +142,7 @@ class RotationTest {
         rotate(1).orThrow();
         Outcome outcome = commands.apply(
                 new Actor(Actor.Kind.PEER, NodeId.of(2).text(), ""),
-                new InternalCommand.PublishKey(NodeId.of(1), Plane.SPARE, key(11)));
+                new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, key(11)));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
     }
 }

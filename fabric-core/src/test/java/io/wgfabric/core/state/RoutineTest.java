@@ -36,15 +36,15 @@ class RoutineTest {
         machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
         List<AuditEntry> decided = List.copyOf(machine.state.auditEntries());
 
-        for (int i = 0; i < Limits.ROUTINE_ENTRIES + 10; i++) {
+        for (int i = 0; i < Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
             move(i);
         }
 
         assertEquals(decided, List.copyOf(machine.state.auditEntries()));
         assertEquals("join-node", decided.get(decided.size() - 1).action());
         AuditChain routine = machine.state.routine();
-        assertEquals(Limits.ROUTINE_ENTRIES, routine.entries().size());
-        assertEquals(Limits.ROUTINE_ENTRIES + 10, routine.count());
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
         assertTrue(routine.isWhole());
     }
 

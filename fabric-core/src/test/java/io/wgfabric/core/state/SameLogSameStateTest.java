@@ -9,15 +9,15 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Codec;
@@ -145,7 +145,7 @@ class SameLogSameStateTest {
         if (node.isPending()) {
             return new Command.ApproveNode(node.id());
         }
-        Instant until = node.standing().until();
+        Instant until = node.status().until();
         return until == null ? new Command.ReleaseNode(node.id()) : new InternalCommand.EndQuarantine(node.id(), until);
     }
 
@@ -157,13 +157,15 @@ class SameLogSameStateTest {
             return new Command.RotateNodeKey(fallback);
         }
         Node node = rotating.get(random.nextInt(rotating.size()));
-        Rotation rotation = node.rotation();
+        KeyRotation rotation = node.rotation();
         if (rotation == null || random.nextInt(10) == 0) {
-            return new InternalCommand.AdvanceRotation(node.id(), Rotation.Phase.MOVE_OUT, random.nextBoolean());
+            return new InternalCommand.AdvanceRotation(node.id(), KeyRotation.Phase.MOVE_OUT, random.nextBoolean());
         }
         return switch (rotation.phase()) {
-            case REKEY_SPARE -> new InternalCommand.PublishKey(node.id(), Plane.SPARE, Commands.key(random.nextLong()));
-            case REKEY_MAIN -> new InternalCommand.PublishKey(node.id(), Plane.MAIN, Commands.key(random.nextLong()));
+            case REKEY_SPARE ->
+                new InternalCommand.PublishKey(node.id(), InterfaceSlot.SPARE, Commands.key(random.nextLong()));
+            case REKEY_MAIN ->
+                new InternalCommand.PublishKey(node.id(), InterfaceSlot.MAIN, Commands.key(random.nextLong()));
             default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
         };
     }
@@ -178,11 +180,11 @@ class SameLogSameStateTest {
                 assertTrue(addresses.add(address), at);
                 assertEquals(node.id(), state.addresses().leases().get(address), at);
             }
-            for (Plane plane : Plane.values()) {
-                assertTrue(keys.add(node.keys().on(plane)), at);
+            for (InterfaceSlot plane : InterfaceSlot.values()) {
+                assertTrue(keys.add(node.keys().key(plane)), at);
             }
-            Rotation rotation = node.rotation();
-            rekeysSpare |= rotation != null && rotation.phase() == Rotation.Phase.REKEY_SPARE;
+            KeyRotation rotation = node.rotation();
+            rekeysSpare |= rotation != null && rotation.phase() == KeyRotation.Phase.REKEY_SPARE;
             usesSpare |= rotation != null && rotation.usesSpare();
         }
         assertEquals(addresses, state.addresses().leases().keySet(), at);

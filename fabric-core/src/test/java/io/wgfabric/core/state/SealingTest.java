@@ -14,7 +14,7 @@ import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Sealing;
+import io.wgfabric.api.SealingKeyState;
 import io.wgfabric.api.TokenId;
 import java.util.List;
 import java.util.SortedMap;
@@ -76,7 +76,7 @@ class SealingTest {
     }
 
     private Reason refusal(Command command) {
-        Sealing before = machine.state.keyring().sealing();
+        SealingKeyState before = machine.state.keyring().sealing();
         Reason reason = reasonOf(machine.apply(ADMIN, command));
         assertEquals(before, machine.state.keyring().sealing());
         assertEquals(ANY, machine.state.keyring().secrets().get("token-key"));
@@ -134,7 +134,8 @@ class SealingTest {
 
     @Test
     void onlyAnAdminRotates() {
-        Operator second = new Operator(OperatorId.of(2), "second", Operator.Access.OPERATOR, Bytes.of(new byte[32]));
+        Operator second =
+                new Operator(OperatorId.of(2), "second", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]));
         machine.state = States.with(machine.state, second);
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");

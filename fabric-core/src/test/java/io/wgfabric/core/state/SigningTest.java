@@ -13,8 +13,8 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,20 +33,21 @@ class SigningTest {
     }
 
     private static InternalCommand.RotateSigningKey rotate(int generation) {
-        return new InternalCommand.RotateSigningKey(SigningKey.TOKEN, generation, 1, ANY, ANY);
+        return new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, generation, 1, ANY, ANY);
     }
 
     private static InternalCommand.UseSigningKey use(int generation) {
-        return new InternalCommand.UseSigningKey(SigningKey.TOKEN, generation);
+        return new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, generation);
     }
 
     private static Command.RetireSigningKey retire(int generation) {
-        return new Command.RetireSigningKey(SigningKey.TOKEN, generation);
+        return new Command.RetireSigningKey(SigningKeyType.TOKEN, generation);
     }
 
     private void expect(int oldest, int used, int newest) {
-        SigningKeys keys = machine.state.keyring().signing().getOrDefault(SigningKey.TOKEN, SigningKeys.FIRST);
-        assertEquals(new SigningKeys(oldest, used, newest, keys.since()), keys);
+        SigningKeyGenerations keys =
+                machine.state.keyring().signing().getOrDefault(SigningKeyType.TOKEN, SigningKeyGenerations.INITIAL);
+        assertEquals(new SigningKeyGenerations(oldest, used, newest, keys.since()), keys);
     }
 
     @Test
@@ -107,7 +108,7 @@ class SigningTest {
 
     @Test
     void secretSealedUnderAnOldKeyIsRefused() {
-        Command command = new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 2, ANY, ANY);
+        Command command = new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 2, ANY, ANY);
 
         assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(ADMIN, command)));
     }
@@ -118,11 +119,11 @@ class SigningTest {
             assertEquals(
                     Reason.INVALID,
                     reasonOf(machine.apply(
-                            ADMIN, new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, wrong, ANY))));
+                            ADMIN, new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, wrong, ANY))));
             assertEquals(
                     Reason.INVALID,
                     reasonOf(machine.apply(
-                            ADMIN, new InternalCommand.RotateSigningKey(SigningKey.TOKEN, 2, 1, ANY, wrong))));
+                            ADMIN, new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, ANY, wrong))));
         }
         assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
     }

@@ -12,16 +12,16 @@ import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
@@ -73,7 +73,7 @@ class SpokeTest {
     }
 
     private void topology(Topology topology) {
-        commands.apply(SYSTEM, new Command.SetMeshPolicy(new MeshPolicy(topology, null)))
+        commands.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)))
                 .orThrow();
     }
 
@@ -82,7 +82,7 @@ class SpokeTest {
     }
 
     private PublishedNetmap told(long node) {
-        return publisher.at(view(), NodeId.of(node), Edition.NONE).orElseThrow();
+        return publisher.at(view(), NodeId.of(node), StateVersion.NONE).orElseThrow();
     }
 
     private static Set<NodeId> members(PublishedNetmap published) {
@@ -110,7 +110,7 @@ class SpokeTest {
         AccessRule rule = new AccessRule(
                 List.of(Selector.parse("tag:web")),
                 List.of(Selector.parse("node:node2")),
-                List.of(Ports.parse("tcp/5432")));
+                List.of(PortRange.parse("tcp/5432")));
         commands.apply(SYSTEM, new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)))
                 .orThrow();
         PublishedNetmap second = told(2);

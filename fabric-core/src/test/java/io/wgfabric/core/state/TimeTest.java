@@ -88,7 +88,7 @@ class TimeTest {
         raise(Levels.AGREED_TIME);
         Outcome first = propose("first", START, START, machine.createToken(1, Role.PEER, 1));
         RequestTable full = machine.state.requests();
-        for (int i = full.order().size(); i < Limits.REMEMBERED_AT_MOST; i++) {
+        for (int i = full.order().size(); i < Limits.MAX_RETAINED_OUTCOMES; i++) {
             full = full.plus(
                     new RequestTable.Asked(Actor.Kind.PEER, "p", new RequestId("r" + i)),
                     Bytes.of(new byte[32]),
@@ -102,7 +102,7 @@ class TimeTest {
         assertEquals(Reason.TOO_MANY_REQUESTS, reasonOf(propose("next", jumped, START.plusSeconds(1), next)));
         assertEquals(first, propose("first", jumped, START.plusSeconds(1), machine.createToken(1, Role.PEER, 1)));
         assertInstanceOf(
-                Outcome.Accepted.class, propose("next", Envelope.UNKNOWN, START.plus(Limits.REMEMBERED_FOR), next));
+                Outcome.Accepted.class, propose("next", Envelope.UNKNOWN, START.plus(Limits.OUTCOME_RETENTION), next));
     }
 
     /** The damage is one that was found in the field, made by commands of the level before. */
@@ -115,7 +115,7 @@ class TimeTest {
         }
         machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "five days", Duration.ofDays(5)))
                 .orThrow();
-        Instant until = Objects.requireNonNull(machine.node(2).standing().until());
+        Instant until = Objects.requireNonNull(machine.node(2).status().until());
         machine.now = Instant.parse("2076-01-01T00:00:00Z");
         TokenId after = machine.token(2, Role.PEER, 1);
         machine.apply(SYSTEM, machine.createTokenFor(3, Address.parse("10.0.0.77")))
@@ -142,15 +142,15 @@ class TimeTest {
         assertEquals(Token.State.VALID, stateOf(after));
         assertEquals(machine.now.plus(HOUR), machine.token(after).expires());
         Node cut = machine.node(1);
-        assertEquals(machine.now, cut.standing().since());
-        assertEquals(machine.now.plus(HOUR.multipliedBy(2)), cut.standing().until());
+        assertEquals(machine.now, cut.status().since());
+        assertEquals(machine.now.plus(HOUR.multipliedBy(2)), cut.status().until());
         assertTrue(machine.state.addresses().resting().values().stream()
                 .noneMatch(rest -> rest.until().isAfter(machine.now.plus(HOUR))));
         assertEquals(machine.state, Codec.decodeState(Codec.encode(machine.state)));
         machine.now = machine.now.plus(HOUR);
         machine.token(4, Role.PEER, 1);
         assertEquals(Token.State.EXPIRED, stateOf(before));
-        assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().standing().until());
+        assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().status().until());
     }
 
     @Test
@@ -158,8 +158,8 @@ class TimeTest {
         raise(Levels.AGREED_TIME);
         machine.apply(
                         SYSTEM,
-                        new Command.CreateOperator(
-                                new Operator(OperatorId.of(2), "op", Operator.Access.OPERATOR, Bytes.of(new byte[32]))))
+                        new Command.CreateOperator(new Operator(
+                                OperatorId.of(2), "op", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]))))
                 .orThrow();
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");
         Actor admin = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class HeartbeatTest {
     private static boolean settledAt(long epoch, long settled, long wantedEpoch, long wanted) {
         return new Heartbeat(epoch, new Revision(settled), new Revision(settled), "1", "test", 0)
-                .isSettledAt(new Edition(wantedEpoch, new Revision(wanted)));
+                .isSettledAt(new StateVersion(wantedEpoch, new Revision(wanted)));
     }
 
     /** A plane must not get a new key because of what a node did in an epoch whose revisions were higher. */
@@ -38,14 +38,14 @@ class HeartbeatTest {
 
     @Test
     void nodeIsSettled_forAllThatAreThere_whenItWaitsForThoseAloneThatAreAway() {
-        Edition wanted = new Edition(1, new Revision(7));
+        StateVersion wanted = new StateVersion(1, new Revision(7));
         Predicate<NodeId> away = NodeId.of(2)::equals;
         assertTrue(awaiting(7, List.of(NodeId.of(2))).isSettledAt(wanted, away));
         assertFalse(awaiting(7, List.of(NodeId.of(2), NodeId.of(3))).isSettledAt(wanted, away));
         assertFalse(awaiting(6, List.of(NodeId.of(2))).isSettledAt(wanted, away), "it has not heard of it");
         assertFalse(awaiting(7, List.of()).isSettledAt(wanted, away), "something else keeps it");
         assertFalse(awaiting(7, null).isSettledAt(wanted, away), "an agent of old says nothing");
-        assertTrue(awaiting(7, null).isSettledAt(new Edition(1, new Revision(3)), away));
+        assertTrue(awaiting(7, null).isSettledAt(new StateVersion(1, new Revision(3)), away));
     }
 
     @Test

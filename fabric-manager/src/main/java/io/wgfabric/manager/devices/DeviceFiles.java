@@ -3,7 +3,7 @@ package io.wgfabric.manager.devices;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.wire.Devices.DeviceConfig;
@@ -43,7 +43,7 @@ public final class DeviceFiles {
     }
 
     private final DeviceConfig config;
-    private final Gateways gateways;
+    private final GatewaySettings gateways;
     private final @Nullable String privateKey;
     private final @Nullable String presharedKey;
 

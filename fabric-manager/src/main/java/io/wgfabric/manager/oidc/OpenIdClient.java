@@ -141,7 +141,7 @@ public final class OpenIdClient {
 
     /** Asks a provider where its endpoints are (OpenID Connect Discovery 1.0 section 4). */
     public static OpenIdClient discover(String issuer, String client) throws IOException {
-        if (!IdentityProvider.isSafe(issuer)) {
+        if (!IdentityProvider.isSecureUrl(issuer)) {
             throw new IOException("the identity provider " + issuer + " is not reached by https");
         }
         OIDCProviderMetadata metadata;
@@ -291,7 +291,7 @@ public final class OpenIdClient {
     }
 
     private URI safe(@Nullable URI endpoint, String purpose) throws IOException {
-        if (endpoint == null || !IdentityProvider.isSafe(endpoint.toString())) {
+        if (endpoint == null || !IdentityProvider.isSecureUrl(endpoint.toString())) {
             throw failed(provider.getIssuer(), "it has no endpoint with https for " + purpose);
         }
         return endpoint;

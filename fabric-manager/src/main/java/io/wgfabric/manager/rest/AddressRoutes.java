@@ -1,11 +1,11 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressUse;
+import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.PoolUse;
+import io.wgfabric.api.PoolUsage;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.wire.AddressRow;
 import io.wgfabric.core.wire.Bodies.NewPool;
@@ -32,7 +32,7 @@ final class AddressRoutes {
     /** Answers {@code GET /v1/ipam/pools}: the pools in the order in which they give addresses. */
     void pools(Exchange exchange) {
         answers.laterRead(exchange, answers.newest(), read -> {
-            List<PoolUse> pools = read.view().pools();
+            List<PoolUsage> pools = read.view().pools();
             return Answers.page(
                     exchange,
                     read,
@@ -52,7 +52,7 @@ final class AddressRoutes {
 
     private static Page<AddressRow> page(Answers.Read read, @Nullable Address after, int limit) {
         FabricView view = read.view();
-        List<AddressUse> found = view.addresses(after, limit + 1);
+        List<AddressStatus> found = view.addresses(after, limit + 1);
         List<AddressRow> rows =
                 found.stream().limit(limit).map(use -> AddressRow.of(use, view)).toList();
         String next = found.size() > limit ? found.get(limit - 1).address().toString() : null;

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -22,8 +22,8 @@ final class Announcement {
      * @param signer the thumbprint of the key that signed the configuration of that edition, if the node has it; null
      *     for a node that needs a full one
      */
-    record Told(Edition seen, @Nullable String signer) {
-        static final Told NOTHING = new Told(Edition.NONE, null);
+    record Told(StateVersion seen, @Nullable String signer) {
+        static final Told NOTHING = new Told(StateVersion.NONE, null);
     }
 
     /**
@@ -71,7 +71,7 @@ final class Announcement {
      * a newer one than this manager is sent nothing.
      */
     @Nullable Lines after(Told told) {
-        Edition newest = published.edition();
+        StateVersion newest = published.edition();
         boolean follows = published.signer().id().equals(told.signer());
         if (newest.isBefore(told.seen()) || (follows && newest.equals(told.seen()))) {
             return null;

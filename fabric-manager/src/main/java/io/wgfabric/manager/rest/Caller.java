@@ -1,10 +1,10 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Actor;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
+import io.wgfabric.api.StateVersion;
 import org.jspecify.annotations.Nullable;
 
 /** The caller of a request, as it was identified when the request came in. */
@@ -38,7 +38,7 @@ sealed interface Caller {
      *
      * @param asOf the state that says so, which may lag behind what others know
      */
-    record Member(Node node, Edition asOf, String from) implements Caller {
+    record Member(Node node, StateVersion asOf, String from) implements Caller {
         @Override
         public String id() {
             return node.id().text();
@@ -59,7 +59,7 @@ sealed interface Caller {
      * @param cause why it was removed; null if that is not known
      * @param asOf the state that does not have it: one that lags behind does not have it yet
      */
-    record Removed(NodeId node, @Nullable String cause, Edition asOf, String from) implements Caller {
+    record Removed(NodeId node, @Nullable String cause, StateVersion asOf, String from) implements Caller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("a removed node may ask for nothing");
@@ -73,7 +73,7 @@ sealed interface Caller {
      * @param why the reason, as text that follows "the certificate"
      * @param asOf the state that the node is from
      */
-    record Lapsed(Node node, String why, Edition asOf, String from) implements Caller {
+    record Lapsed(Node node, String why, StateVersion asOf, String from) implements Caller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("a certificate that is not valid now changes nothing");
@@ -87,7 +87,7 @@ sealed interface Caller {
 
         String name();
 
-        Operator.Access access();
+        Operator.AccessLevel access();
     }
 
     /**
@@ -95,7 +95,7 @@ sealed interface Caller {
      *
      * @param subject the provider's lasting id of him
      */
-    record Person(String subject, String name, Operator.Access access, String from) implements Staff {
+    record Person(String subject, String name, Operator.AccessLevel access, String from) implements Staff {
         @Override
         public String id() {
             return "person:" + subject;
@@ -103,7 +103,7 @@ sealed interface Caller {
 
         @Override
         public Actor actor() {
-            return Actor.person(access, name, from);
+            return Actor.user(access, name, from);
         }
     }
 
@@ -115,7 +115,7 @@ sealed interface Caller {
         }
 
         @Override
-        public Operator.Access access() {
+        public Operator.AccessLevel access() {
             return operator.access();
         }
 

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.Admission;
 import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.TokenIssuer;
@@ -50,8 +50,8 @@ public record Core(
     /** Compares what a node says that it has with what this manager would give it. */
     public void compare(NodeId node, Heartbeat heartbeat, boolean direct) {
         FabricView view = fabric.view();
-        netmaps.at(view, node, Edition.NONE)
-                .ifPresent(
-                        published -> drift.heard(node, heartbeat, direct, published, view.edition(), presence.now()));
+        netmaps.at(view, node, StateVersion.NONE)
+                .ifPresent(published ->
+                        drift.heard(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
     }
 }

@@ -2,8 +2,8 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeName;
@@ -32,7 +32,7 @@ final class DnsRoutes {
     }
 
     private static DnsAnswer answer(FabricView view, @Nullable Boolean stale) {
-        Dns dns = view.cluster().map(Cluster::dns).orElse(Dns.FIRST);
+        DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
         List<NameRow> names = new ArrayList<>();
         view.nodes().stream()
                 .filter(Node::isActive)
@@ -75,7 +75,7 @@ final class DnsRoutes {
     }
 
     void setUpstream(Exchange exchange) {
-        change(exchange, new Command.SetUpstream(Answers.body(exchange, Dns.Upstream.class)));
+        change(exchange, new Command.SetUpstream(Answers.body(exchange, DnsSettings.Upstream.class)));
     }
 
     private void change(Exchange exchange, Command command) {

@@ -218,7 +218,7 @@ final class Doorkeeper {
         if (node == null) {
             String cause =
                     view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);
-            return new Caller.Removed(identity.node(), cause, view.edition(), from);
+            return new Caller.Removed(identity.node(), cause, view.stateVersion(), from);
         }
         if (node.role() != identity.role()) {
             throw new CertificateException("the certificate is of another role than its node");
@@ -226,11 +226,11 @@ final class Doorkeeper {
         Instant expires = certificate.getNotAfter().toInstant();
         Instant now = clock.instant();
         if (now.isAfter(expires) && !now.isAfter(Renewal.admittedUntil(certificate, letIn(node)))) {
-            return new Caller.Lapsed(node, "expired at " + expires, view.edition(), from);
+            return new Caller.Lapsed(node, "expired at " + expires, view.stateVersion(), from);
         }
         if (Renewal.isNotYetValid(certificate, now)) {
             Instant begins = certificate.getNotBefore().toInstant();
-            return new Caller.Lapsed(node, "is valid only from " + begins + " on", view.edition(), from);
+            return new Caller.Lapsed(node, "is valid only from " + begins + " on", view.stateVersion(), from);
         }
         if (now.isAfter(expires)) {
             throw new CertificateException("the certificate expired at " + expires
@@ -238,12 +238,12 @@ final class Doorkeeper {
                     + node.name());
         }
         trust.requireValid(certificate);
-        return new Caller.Member(node, view.edition(), from);
+        return new Caller.Member(node, view.stateVersion(), from);
     }
 
     /** Returns when an operator last let in a node that had joined before; an instant long ago if none did. */
     private static Instant letIn(Node node) {
-        return node.standing().since().isAfter(node.joined()) ? node.standing().since() : Instant.EPOCH;
+        return node.status().since().isAfter(node.joined()) ? node.status().since() : Instant.EPOCH;
     }
 
     /**
@@ -267,7 +267,7 @@ final class Doorkeeper {
     /** @throws ProblemException if this operator has changed too much recently */
     void spendChange(Caller caller) {
         if (caller instanceof Caller.Staff staff
-                && staff.access() != Operator.Access.ADMIN
+                && staff.access() != Operator.AccessLevel.ADMIN
                 && !operators.take(staff.id())) {
             throw new ProblemException(
                     429,

@@ -3,9 +3,9 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.PresharedKeys;
+import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.Presence;
@@ -30,7 +30,7 @@ final class MeshRoutes {
     }
 
     void change(Exchange exchange) {
-        MeshPolicy policy = policy(Answers.body(exchange, NewPolicy.class));
+        MeshSettings policy = policy(Answers.body(exchange, NewPolicy.class));
         RequestId request = Answers.requestId(exchange);
         answers.later(
                 exchange,
@@ -52,12 +52,12 @@ final class MeshRoutes {
                 keys -> mesh(core.fabric().view(), core.presence()));
     }
 
-    private static MeshPolicy policy(NewPolicy body) {
+    private static MeshSettings policy(NewPolicy body) {
         if (body.topology() == null) {
             throw Answers.invalid("field 'topology' is missing; it is mesh or hub");
         }
         try {
-            return new MeshPolicy(
+            return new MeshSettings(
                     Topology.parse(body.topology()),
                     body.rotateEverySeconds() == null ? null : Duration.ofSeconds(body.rotateEverySeconds()));
         } catch (IllegalArgumentException e) {
@@ -66,8 +66,8 @@ final class MeshRoutes {
     }
 
     private static Mesh mesh(FabricView view, Presence presence) {
-        MeshPolicy policy = view.cluster().map(Cluster::meshPolicy).orElse(MeshPolicy.FIRST);
-        PresharedKeys preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeys.NEVER);
+        MeshSettings policy = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
+        PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
         Duration every = policy.rotateEvery();
         return new Mesh(
                 policy.topology().text(),
@@ -79,7 +79,7 @@ final class MeshRoutes {
                 preshared.on(),
                 view.nodes().stream()
                         .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
-                        .filter(node -> !node.keys().equals(node.keys().of(preshared.inForce())))
+                        .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
                         .count());
     }
 }

@@ -200,8 +200,8 @@ final class NodeRoutes {
             throw Answers.invalid("field 'reason' says why the node is quarantined");
         }
         Long seconds = body.seconds();
-        if (seconds != null && (seconds < 1 || seconds > Limits.QUARANTINE.toSeconds())) {
-            throw Answers.invalid("field 'seconds' lies between 1 and " + Limits.QUARANTINE.toSeconds());
+        if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
+            throw Answers.invalid("field 'seconds' lies between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
         change(exchange, node -> new Command.QuarantineNode(node, reason, period));
@@ -234,7 +234,7 @@ final class NodeRoutes {
         Networks body = Answers.body(exchange, Networks.class);
         change(
                 exchange,
-                node -> node.routes().offered().equals(body.networks()),
+                node -> node.routing().offered().equals(body.networks()),
                 node -> new InternalCommand.OfferRoutes(node, body.networks()));
     }
 

@@ -50,14 +50,14 @@ final class NodeRows {
         Optional<Presence.Visit> visit = core.presence().visit(node.id());
         Instant handshake = visit.map(seen -> seen.handshake().truncatedTo(ChronoUnit.SECONDS))
                 .orElse(null);
-        NodeName gateway = Optional.ofNullable(node.routes().gateway())
+        NodeName gateway = Optional.ofNullable(node.routing().gateway())
                 .flatMap(core.fabric().view()::node)
                 .map(Node::name)
                 .orElse(null);
         boolean live = visit.filter(seen -> seen.isLive(core.presence().now())).isPresent();
         Status status = new Status(
                 live ? "online" : "offline",
-                handshake == null ? node.standing().since() : handshake,
+                handshake == null ? node.status().since() : handshake,
                 live ? "it has a session with a gateway" : "it has no session with a gateway",
                 null);
         NodeRow.DeviceState state = visit.map(Presence.Visit::report)
@@ -75,13 +75,13 @@ final class NodeRows {
     private static Status standing(Node node, Core core, Optional<Presence.Sighting> sighting) {
         Presence presence = core.presence();
         String status = status(node, presence);
-        String by = node.standing().by() == null ? null : name(node.standing().by());
+        String by = node.status().by() == null ? null : name(node.status().by());
         if (!node.isActive()) {
             return new Status(
                     status,
-                    node.standing().since(),
-                    node.standing().cause(),
-                    node.standing().until(),
+                    node.status().since(),
+                    node.status().cause(),
+                    node.status().until(),
                     by);
         }
         String heardBy = sighting.map(
@@ -95,9 +95,9 @@ final class NodeRows {
                 if (twice.isPresent()) {
                     yield new Status(status, since, twice.get(), heardBy);
                 }
-                yield since.isBefore(node.standing().since())
+                yield since.isBefore(node.status().since())
                         ? new Status(
-                                status, node.standing().since(), node.standing().cause(), by)
+                                status, node.status().since(), node.status().cause(), by)
                         : new Status(status, since, "its heartbeats arrive", heardBy);
             }
             case SUSPECT ->

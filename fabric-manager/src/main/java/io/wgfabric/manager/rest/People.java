@@ -93,7 +93,7 @@ final class People implements AutoCloseable {
         if (isOver(provider, claims)) {
             throw new SignInRefusedException("the token of " + claims.name() + " has expired");
         }
-        Operator.Access access = provider.accessOf(claims.groups())
+        Operator.AccessLevel access = provider.accessLevelFor(claims.groups())
                 .orElseThrow(() -> new SignInRefusedException(claims.name()
                         + " is in no group that has a role here; ask the admin of the identity provider"));
         return new Caller.Person(claims.subject(), claims.name(), access, from);

@@ -9,7 +9,7 @@ import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.PolicyVersion;
-import io.wgfabric.api.Ports;
+import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Selector;
@@ -57,7 +57,7 @@ final class PolicyRoutes {
 
     private Optional<String> unfiltered(Node node) {
         return core.presence()
-                .last(Objects.requireNonNullElse(node.routes().gateway(), node.id()))
+                .last(Objects.requireNonNullElse(node.routing().gateway(), node.id()))
                 .flatMap(sighting -> Optional.ofNullable(sighting.heartbeat().open()));
     }
 
@@ -115,7 +115,7 @@ final class PolicyRoutes {
     /** @throws ProblemException if the policy cannot be used, whatever nodes there are */
     private static AccessPolicy policy(Exchange exchange) {
         AccessPolicy policy = Answers.body(exchange, AccessPolicy.class);
-        policy.problem().ifPresent(problem -> {
+        policy.validationError().ifPresent(problem -> {
             throw Answers.invalid(problem);
         });
         return policy;
@@ -180,16 +180,16 @@ final class PolicyRoutes {
     void explain(Exchange exchange) {
         String from = required(exchange, "from");
         String to = required(exchange, "to");
-        Ports ports;
+        PortRange ports;
         try {
-            ports = Ports.parse(required(exchange, "port"));
+            ports = PortRange.parse(required(exchange, "port"));
         } catch (IllegalArgumentException e) {
             throw Answers.invalid("?port= " + e.getMessage());
         }
         answers.laterRead(exchange, answers.newest(), read -> explain(read.view(), from, to, ports));
     }
 
-    private Explanation explain(FabricView view, String from, String to, Ports ports) {
+    private Explanation explain(FabricView view, String from, String to, PortRange ports) {
         Party source = party(view, from);
         Party target = party(view, to);
         AccessPolicy policy = inForce(view).orElse(null);

@@ -11,13 +11,13 @@ import static io.wgfabric.core.wire.ProblemType.TOO_SLOW;
 import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
 import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.wire.ProblemType;
@@ -88,15 +88,15 @@ public record Problem(
     }
 
     static Problem of(int status, ProblemType type, String detail) {
-        return of(status, type.slug(), detail, Edition.NONE);
+        return of(status, type.slug(), detail, StateVersion.NONE);
     }
 
     public static Problem of(int status, Reason reason, String detail) {
-        return of(status, reason.slug(), detail, Edition.NONE);
+        return of(status, reason.slug(), detail, StateVersion.NONE);
     }
 
     /** Returns a problem that follows from this state; other managers may know a newer one. */
-    static Problem asOf(Edition edition, int status, ProblemType type, String detail) {
+    static Problem asOf(StateVersion edition, int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, edition);
     }
 
@@ -104,8 +104,8 @@ public record Problem(
         return of(status(rejection.reason().category()), rejection.reason(), rejection.message());
     }
 
-    private static Problem of(int status, String slug, String detail, Edition edition) {
-        boolean known = !edition.equals(Edition.NONE);
+    private static Problem of(int status, String slug, String detail, StateVersion edition) {
+        boolean known = !edition.equals(StateVersion.NONE);
         return new Problem(
                 PREFIX + slug,
                 slug.replace('-', ' '),

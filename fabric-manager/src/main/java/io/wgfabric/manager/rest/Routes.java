@@ -17,8 +17,8 @@ import static io.wgfabric.manager.rest.Who.RENEWING;
 import static io.wgfabric.manager.rest.Who.VIEWER;
 
 import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.api.Dns;
-import io.wgfabric.api.PoolUse;
+import io.wgfabric.api.DnsSettings;
+import io.wgfabric.api.PoolUsage;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.AddressRow;
 import io.wgfabric.core.wire.Bodies;
@@ -271,7 +271,7 @@ final class Routes {
                         .gives(Replies.DnsAnswer.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
                         .does("Sets the name servers of a private domain; without any its rule goes.")
-                        .takes(Dns.Upstream.class)
+                        .takes(DnsSettings.Upstream.class)
                         .gives(Replies.DnsAnswer.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
                         .does("Makes a join token. Its text stands in this answer alone.")
@@ -324,11 +324,11 @@ final class Routes {
                         .gives(SigningKeyRow.class),
                 route(GET, "/v1/ipam/pools", addresses::pools, VIEWER, MANAGER)
                         .does("The address pools, all of them.")
-                        .lists(PoolUse.class),
+                        .lists(PoolUsage.class),
                 route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
                         .does("Adds an address pool.")
                         .takes(Bodies.NewPool.class)
-                        .gives(201, PoolUse.class),
+                        .gives(201, PoolUsage.class),
                 route(GET, "/v1/ipam/addresses", addresses::addresses, VIEWER, MANAGER)
                         .does("The addresses that are in use, reserved or at rest, in their order.")
                         .lists(AddressRow.class),

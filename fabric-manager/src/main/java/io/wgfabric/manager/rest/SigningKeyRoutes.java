@@ -1,8 +1,8 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.wire.Bodies.Retirement;
@@ -30,13 +30,13 @@ final class SigningKeyRoutes {
                 read -> Answers.page(
                         exchange,
                         read,
-                        Arrays.stream(SigningKey.values()).sorted(Comparator.comparing(SigningKey::text)),
-                        SigningKey::text,
-                        key -> rowOf(key, read.view().signing(key), read.view(), core.presence())));
+                        Arrays.stream(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text)),
+                        SigningKeyType::text,
+                        key -> rowOf(key, read.view().signingKeyGenerations(key), read.view(), core.presence())));
     }
 
     void rotate(Exchange exchange) {
-        SigningKey key = key(exchange);
+        SigningKeyType key = key(exchange);
         answers.later(
                 exchange,
                 issuer.rotate(exchange.caller().actor(), Answers.requestId(exchange), key),
@@ -44,12 +44,12 @@ final class SigningKeyRoutes {
                 keys -> row(key, keys));
     }
 
-    private SigningKeyRow row(SigningKey key, SigningKeys keys) {
+    private SigningKeyRow row(SigningKeyType key, SigningKeyGenerations keys) {
         return rowOf(key, keys, core.fabric().view(), core.presence());
     }
 
     void retire(Exchange exchange) {
-        SigningKey key = key(exchange);
+        SigningKeyType key = key(exchange);
         Integer generation = Answers.body(exchange, Retirement.class).generation();
         if (generation == null) {
             throw Answers.invalid("'generation' of the old key is missing; GET /v1/signing-keys lists it as 'oldest'");
@@ -61,17 +61,18 @@ final class SigningKeyRoutes {
                 keys -> row(key, keys));
     }
 
-    private static SigningKey key(Exchange exchange) {
+    private static SigningKeyType key(Exchange exchange) {
         try {
-            return SigningKey.parse(exchange.pathParam("key"));
+            return SigningKeyType.parse(exchange.pathParam("key"));
         } catch (IllegalArgumentException e) {
             throw Answers.invalid(String.valueOf(e.getMessage()));
         }
     }
 
-    private static SigningKeyRow rowOf(SigningKey key, SigningKeys keys, FabricView view, Presence presence) {
-        Integer behind = key == SigningKey.AUTHORITY ? behind(keys.used(), view, presence) : null;
-        String state = keys.isAtRest() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
+    private static SigningKeyRow rowOf(
+            SigningKeyType key, SigningKeyGenerations keys, FabricView view, Presence presence) {
+        Integer behind = key == SigningKeyType.AUTHORITY ? behind(keys.used(), view, presence) : null;
+        String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
         return new SigningKeyRow(key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), behind);
     }
 

@@ -4,7 +4,6 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.ManagerServices;
@@ -12,6 +11,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.AuditChain;
@@ -47,9 +47,9 @@ final class StatusRoutes {
     private static final int AUDIT_MAX = 1_000;
 
     /** The digest of a state. It costs as much as a snapshot, so the newest one is kept. */
-    private record Digest(Edition edition, String hex) {
+    private record Digest(StateVersion edition, String hex) {
         static Digest of(FabricView view) {
-            return new Digest(view.edition(), view.digest().hex());
+            return new Digest(view.stateVersion(), view.digest().hex());
         }
     }
 
@@ -66,7 +66,7 @@ final class StatusRoutes {
     void status(Exchange exchange) {
         boolean exact = Answers.flag(exchange, "exact")
                 && exchange.caller() instanceof Caller.Staff asking
-                && asking.access() == Operator.Access.ADMIN;
+                && asking.access() == Operator.AccessLevel.ADMIN;
         answers.laterRead(exchange, answers.newestFor(exchange), read -> answer(read, exact));
     }
 
@@ -89,10 +89,10 @@ final class StatusRoutes {
                 leader(view, log).map(StatusRoutes::ref).orElse(null),
                 cluster.level(),
                 cluster.epoch(),
-                view.sealing().generation(),
+                view.sealingKeyState().generation(),
                 view.revision(),
                 digest == null ? null : digest.hex(),
-                digest == null || digest.edition().equals(view.edition())
+                digest == null || digest.edition().equals(view.stateVersion())
                         ? null
                         : digest.edition().revision(),
                 read.staleMark(),
@@ -133,7 +133,7 @@ final class StatusRoutes {
                 role(node, log),
                 node.services() == null ? "" : node.services().api(),
                 NodeRows.status(node, core.presence()),
-                node.services() == null ? Levels.FIRST : node.services().supports());
+                node.services() == null ? Levels.FIRST : node.services().maxFeatureLevel());
     }
 
     private String role(Node node, LogStatus log) {
@@ -175,10 +175,10 @@ final class StatusRoutes {
     private @Nullable Digest digest(FabricView view) {
         Digest known = newest;
         FabricView compared = core.fabric().comparable().orElse(null);
-        if (compared == null || (known != null && known.edition().equals(compared.edition()))) {
+        if (compared == null || (known != null && known.edition().equals(compared.stateVersion()))) {
             return known;
         }
-        if (!compared.edition().isBefore(view.edition())) {
+        if (!compared.stateVersion().isBefore(view.stateVersion())) {
             known = Digest.of(compared);
             newest = known;
         } else if (!digesting.getAndSet(true)) {
@@ -245,7 +245,8 @@ final class StatusRoutes {
         answers.laterRead(
                 exchange,
                 answers.newest(),
-                read -> audit(read, nodes ? read.view().routine() : read.view().audit(), after, limit));
+                read -> audit(
+                        read, nodes ? read.view().routineAudit() : read.view().audit(), after, limit));
     }
 
     /**

@@ -1,13 +1,13 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Revision;
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.NetmapViews;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -147,7 +147,11 @@ final class WatchHub implements AutoCloseable {
      * nothing is computed.
      */
     int authorityOf(X509Certificate certificate) {
-        return core.fabric().view().signing(SigningKey.AUTHORITY).newest() == 1
+        return core.fabric()
+                                .view()
+                                .signingKeyGenerations(SigningKeyType.AUTHORITY)
+                                .newest()
+                        == 1
                 ? 1
                 : core.keyring().authorities().generationOf(certificate);
     }
@@ -220,7 +224,7 @@ final class WatchHub implements AutoCloseable {
      * Returns the configuration as it is now, or null before there is one. It is the same object while there is no
      * news.
      */
-    private @Nullable Announcement newestAt(FabricView view, Edition seen) {
+    private @Nullable Announcement newestAt(FabricView view, StateVersion seen) {
         PublishedNetmap published = core.netmaps().at(view, seen).orElse(null);
         Announcement known = newest;
         if (published != null && (known == null || known.published() != published)) {
@@ -302,11 +306,11 @@ final class WatchHub implements AutoCloseable {
      * Returns the newest edition that any node but a spoke was told, perhaps by another manager. Editions that this
      * manager does not know yet do not count.
      */
-    private Edition newestSeenAt(FabricView view) {
-        Edition edition = view.edition();
-        Edition newestSeen = Edition.NONE;
+    private StateVersion newestSeenAt(FabricView view) {
+        StateVersion edition = view.stateVersion();
+        StateVersion newestSeen = StateVersion.NONE;
         for (Watcher watcher : watchers) {
-            Edition seen = watcher.told().seen();
+            StateVersion seen = watcher.told().seen();
             if (NetmapViews.isSpoke(view, watcher.node())) {
                 continue;
             }
@@ -334,12 +338,12 @@ final class WatchHub implements AutoCloseable {
         if (node.isPresent() && node.get().isActive()) {
             watcher.announce(announcement(view, watcher, announcement));
         } else {
-            String why = node.map(n -> "quarantined: " + n.standing().cause())
+            String why = node.map(n -> "quarantined: " + n.status().cause())
                     .orElseGet(() -> "removed: "
                             + view.removedNode(watcher.node())
                                     .map(RemovedNode::cause)
                                     .orElse("it is no member any more"));
-            watcher.finish(encode(new Gone(why, view.edition().epoch(), view.revision())));
+            watcher.finish(encode(new Gone(why, view.stateVersion().epoch(), view.revision())));
         }
     }
 
@@ -357,7 +361,10 @@ final class WatchHub implements AutoCloseable {
             }
             Instant now = core.clock().instant();
             long nanos = System.nanoTime();
-            int oldest = core.fabric().view().signing(SigningKey.AUTHORITY).oldest();
+            int oldest = core.fabric()
+                    .view()
+                    .signingKeyGenerations(SigningKeyType.AUTHORITY)
+                    .oldest();
             byte[] ping = ping(core.fabric().view());
             for (Watcher watcher : watchers) {
                 if (watcher.isExpired(now)) {

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.Response;
 import java.security.cert.X509Certificate;
@@ -59,7 +59,7 @@ final class WatchRoute {
         }
         try {
             if (epoch != null && revision != null && (signer == null || signer.length() <= MAX_SIGNER)) {
-                Edition seen = new Edition(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
+                StateVersion seen = new StateVersion(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
                 return new Announcement.Told(seen, signer);
             }
         } catch (IllegalArgumentException e) {

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Node;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.Caller.Lapsed;
 import io.wgfabric.manager.rest.Caller.Member;
@@ -62,8 +62,8 @@ enum Who {
                         && member.node().isActive()
                         && member.node().isManager();
             case VIEWER -> caller instanceof Staff;
-            case OPERATOR -> caller instanceof Staff staff && staff.access() != Access.VIEWER;
-            case ADMIN -> caller instanceof Staff staff && staff.access() == Access.ADMIN;
+            case OPERATOR -> caller instanceof Staff staff && staff.access() != AccessLevel.VIEWER;
+            case ADMIN -> caller instanceof Staff staff && staff.access() == AccessLevel.ADMIN;
             case LOOPBACK -> isLoopback(caller.from());
         };
     }
@@ -124,12 +124,12 @@ enum Who {
         return Problem.of(403, Reason.NOT_ALLOWED, "this credential may not do that; use one that may");
     }
 
-    private static Problem quarantined(Node node, Edition asOf) {
+    private static Problem quarantined(Node node, StateVersion asOf) {
         return Problem.asOf(
                 asOf,
                 403,
                 ProblemType.NODE_QUARANTINED,
-                "node " + node.name() + " is quarantined: " + node.standing().cause());
+                "node " + node.name() + " is quarantined: " + node.status().cause());
     }
 
     /** Returns what a node is told while it waits for approval. */

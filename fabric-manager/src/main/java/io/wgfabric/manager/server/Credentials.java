@@ -2,8 +2,8 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.ShownCertificate;
 import io.wgfabric.core.crypto.Tls;
@@ -25,7 +25,7 @@ final class Credentials {
     private volatile Authorities authorities;
 
     /** The signing keys of the state that was read last. */
-    private volatile @Nullable SigningKeys seen;
+    private volatile @Nullable SigningKeyGenerations seen;
 
     Credentials(PrivateKey key, X509Certificate certificate, Authorities authorities) {
         shown = new ShownCertificate(key, certificate, authorities);
@@ -46,7 +46,7 @@ final class Credentials {
 
     /** Believes the authorities of a state; cheap while they are the same as before. */
     void follow(FabricView view) {
-        SigningKeys keys = view.signing(SigningKey.AUTHORITY);
+        SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(seen)) {
             believe(Authorities.of(Netmap.authorities(view)));
             seen = keys;

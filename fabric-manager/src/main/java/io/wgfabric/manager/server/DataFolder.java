@@ -77,7 +77,7 @@ final class DataFolder implements AutoCloseable {
         static final Managers NONE = new Managers(List.of(), List.of());
 
         /** The most places of one kind. A cluster has fewer: each of its managers with the ports of all. */
-        private static final int LIMIT = Limits.MANAGERS * Limits.MANAGERS;
+        private static final int LIMIT = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
 
         /** Returns the places of these managers of a state. */
         static Managers of(Collection<Node> managers, NodeId self) {

@@ -2,11 +2,11 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Reminder;
 import io.wgfabric.api.Actor;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.RequestId;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.Conductor;
@@ -186,7 +186,7 @@ final class Duties implements AutoCloseable {
 
     /** Sends a heartbeat for this manager, which has no agent to do so. It has no pairs, so all of them are settled. */
     private void beat() {
-        Edition newest = core.fabric().view().edition();
+        StateVersion newest = core.fabric().view().stateVersion();
         core.presence()
                 .heard(
                         core.self(),

@@ -51,7 +51,7 @@ final class Founding {
                 cluster,
                 pools,
                 sealer,
-                new Operator(admin.id(), "admin", Operator.Access.ADMIN, admin.hash()),
+                new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash()),
                 clock.instant());
         try (ReplicatedFabric trial = ReplicatedFabric.open(new InProcessLog(), clock)) {
             Decisions.submit(trial, ACTOR, "init:bootstrap", bootstrap);
@@ -84,12 +84,12 @@ final class Founding {
     void decide(ReplicatedFabric fabric, NodeStore node, Settings settings, Reachable reachable) throws IOException {
         Decisions.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         manager.join(fabric, ACTOR, node, settings, reachable);
-        if (reachable.services().supports() > Levels.FIRST) {
+        if (reachable.services().maxFeatureLevel() > Levels.FIRST) {
             Decisions.submit(
                     fabric,
                     ACTOR,
                     "init:level",
-                    new RaiseLevel(reachable.services().supports()));
+                    new RaiseLevel(reachable.services().maxFeatureLevel()));
         }
     }
 }

@@ -53,7 +53,7 @@ public record HostPort(String host, int port) {
             return Arrays.stream(InetAddress.getAllByName(host))
                     .map(HostPort::withoutScope)
                     .distinct()
-                    .limit(Limits.ENDPOINTS)
+                    .limit(Limits.MAX_ENDPOINTS)
                     .toList();
         } catch (UnknownHostException e) {
             throw new IOException("the host '" + host + "' is not known; give --advertise an address", e);

@@ -3,8 +3,8 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -34,16 +34,16 @@ final class MembershipQuestion {
     private static final Duration PERIOD = Duration.ofSeconds(3);
 
     private final List<ControlClient> managers;
-    private final Supplier<Edition> known;
+    private final Supplier<StateVersion> known;
     private long askedNanos = System.nanoTime();
-    private CompletableFuture<@Nullable Edition> answer = CompletableFuture.completedFuture(null);
+    private CompletableFuture<@Nullable StateVersion> answer = CompletableFuture.completedFuture(null);
 
     /**
      * @param apis {@code HOST:PORT} of REST interfaces
      * @param tls shows this manager's certificate, and believes managers of its cluster
      * @param known the newest edition that this manager knows; a manager with an older one is not believed
      */
-    MembershipQuestion(List<String> apis, SSLContext tls, Supplier<Edition> known) {
+    MembershipQuestion(List<String> apis, SSLContext tls, Supplier<StateVersion> known) {
         managers = apis.stream()
                 .map(api -> new ControlClient(tls, List.of(api), null))
                 .toList();
@@ -59,16 +59,16 @@ final class MembershipQuestion {
                 identity.cluster(),
                 other -> other.role() == Role.MGMT && !other.node().equals(identity.node()),
                 fabric.clock());
-        Edition joined;
+        StateVersion joined;
         try {
             joined = folder.configuration(fabric.clock()).edition();
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "the stored configuration cannot be verified: {0}", e.getMessage());
-            joined = Edition.NONE;
+            joined = StateVersion.NONE;
         }
-        Edition atLeast = joined;
+        StateVersion atLeast = joined;
         return new MembershipQuestion(folder.managers().api(), credentials.tls(managers), () -> {
-            Edition here = fabric.view().edition();
+            StateVersion here = fabric.view().stateVersion();
             return here.isBefore(atLeast) ? atLeast : here;
         });
     }
@@ -78,9 +78,9 @@ final class MembershipQuestion {
         if (!answer.isDone()) {
             return;
         }
-        Edition gone = answer.getNow(null);
+        StateVersion gone = answer.getNow(null);
         if (gone != null) {
-            Edition own = known.get();
+            StateVersion own = known.get();
             throw new IOException(
                     gone.epoch() > own.epoch()
                             ? "the cluster was recovered as epoch " + gone.epoch()
@@ -100,7 +100,7 @@ final class MembershipQuestion {
      * Returns the edition of a state in which this manager is no member, if another manager has one that is not older
      * than its own; else null. Only a manager that has a leader counts: one without may still need this one's vote.
      */
-    private @Nullable Edition ask() {
+    private @Nullable StateVersion ask() {
         for (ControlClient manager : managers) {
             try {
                 manager.call("GET", "/v1/status", null, String.class);

@@ -131,7 +131,9 @@ public final class Recovery implements AutoCloseable {
                 view.cluster().orElseThrow().id(),
                 node.name(),
                 self,
-                begun ? epoch.number() : Math.max(epoch.number(), view.edition().epoch()) + 1,
+                begun
+                        ? epoch.number()
+                        : Math.max(epoch.number(), view.stateVersion().epoch()) + 1,
                 view.revision(),
                 view.managers().stream()
                         .filter(other -> !other.id().equals(self))

@@ -54,8 +54,8 @@ final class SealingKeeper {
         try {
             keyOf(view);
         } catch (CryptoException e) {
-            if (complained != view.sealing().generation()) {
-                complained = view.sealing().generation();
+            if (complained != view.sealingKeyState().generation()) {
+                complained = view.sealingKeyState().generation();
                 LOGGER.log(Level.ERROR, e.getMessage());
             }
         }
@@ -66,7 +66,7 @@ final class SealingKeeper {
     }
 
     private void follow(FabricView view) throws IOException {
-        int newest = view.sealing().generation();
+        int newest = view.sealingKeyState().generation();
         if (newest <= generation) {
             return;
         }
@@ -96,7 +96,7 @@ final class SealingKeeper {
             LOGGER.log(
                     Level.INFO,
                     "the sealing key is of generation {0} now, and stored",
-                    Integer.toString(view.sealing().generation()));
+                    Integer.toString(view.sealingKeyState().generation()));
         } finally {
             Arrays.fill(fresh, (byte) 0);
         }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.netmap.Netmap;
@@ -63,7 +63,7 @@ class WatcherTest {
     }
 
     private static Announcement.Told told(long revision) {
-        return new Announcement.Told(new Edition(1, new Revision(revision)), SIGNER.id());
+        return new Announcement.Told(new StateVersion(1, new Revision(revision)), SIGNER.id());
     }
 
     private Watcher watcher(Announcement.Told told) {
@@ -117,14 +117,14 @@ class WatcherTest {
         watcher.announce(new Announcement(history.get(3)));
         assertEquals(1, writes.size(), "one write at a time");
         PublishedNetmap newest = history.get(3);
-        Edition second = new Edition(1, new Revision(2));
+        StateVersion second = new StateVersion(1, new Revision(2));
         boolean kept = newest.after(second) != null;
 
         drain();
 
         assertTrue(received.get(0).startsWith("{\"signature\""));
         assertEquals(kept ? 3 : 2, received.size());
-        assertEquals(new Edition(1, new Revision(4)), watcher.told().seen());
+        assertEquals(new StateVersion(1, new Revision(4)), watcher.told().seen());
         assertFalse(watcher.isStalled(0));
     }
 
@@ -141,7 +141,7 @@ class WatcherTest {
 
         assertEquals(2, received.size(), "the line that was on its way, and one for all the rest");
         assertTrue(received.get(1).startsWith("{\"netmap\""));
-        assertEquals(new Edition(1, new Revision(61)), watcher.told().seen());
+        assertEquals(new StateVersion(1, new Revision(61)), watcher.told().seen());
     }
 
     @Test
@@ -203,7 +203,7 @@ class WatcherTest {
 
     @Test
     void anotherSignerShowsItsCertificate() {
-        Watcher watcher = watcher(new Announcement.Told(new Edition(1, new Revision(1)), "another"));
+        Watcher watcher = watcher(new Announcement.Told(new StateVersion(1, new Revision(1)), "another"));
         watcher.announce(new Announcement(history(1).get(1)));
         drain();
         assertTrue(received.get(0).startsWith("{\"netmap\""));

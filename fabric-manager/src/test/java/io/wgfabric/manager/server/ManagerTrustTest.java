@@ -56,7 +56,7 @@ class ManagerTrustTest {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32]))));
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))));
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
                 token, Role.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));

@@ -113,7 +113,7 @@ final class ApplyCommand extends Inquiry {
     /** An operator without the rights, or one who revokes himself, would stop half of the way. */
     private void requireAdminWhoStays(ClusterFile wanted) throws IOException {
         JsonNode self = managers.call("GET", "/v1/sign-in", null).path("session");
-        String admin = Operator.Access.ADMIN.text();
+        String admin = Operator.AccessLevel.ADMIN.text();
         if (!self.path("access").asString("").equals(admin)) {
             throw new IOException("only an admin applies a file; name an admin's file with --context");
         }

@@ -4,8 +4,8 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import static io.wgfabric.javalin.cli.ClusterFile.orEmpty;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
@@ -48,7 +48,7 @@ final class ApplyPlan {
 
     record MakeToken(String text, NewToken wish) implements Step {}
 
-    record MakeOperator(String text, String name, Operator.Access access) implements Step {}
+    record MakeOperator(String text, String name, Operator.AccessLevel access) implements Step {}
 
     private final LiveCluster live;
     private final List<Step> steps = new ArrayList<>();
@@ -229,7 +229,7 @@ final class ApplyPlan {
                         "~ upstream " + domain + " " + servers,
                         "PUT",
                         "/v1/dns/upstreams",
-                        new Dns.Upstream(domain, servers));
+                        new DnsSettings.Upstream(domain, servers));
             }
         });
     }
@@ -272,8 +272,8 @@ final class ApplyPlan {
                 revoke(name, before);
             }
             if (!role.equals(before)) {
-                steps.add(
-                        new MakeOperator("+ operator " + name + " (" + role + ")", name, Operator.Access.parse(role)));
+                steps.add(new MakeOperator(
+                        "+ operator " + name + " (" + role + ")", name, Operator.AccessLevel.parse(role)));
             }
         });
         live.operators.forEach((name, role) -> {

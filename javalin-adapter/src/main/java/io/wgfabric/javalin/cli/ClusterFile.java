@@ -2,10 +2,10 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Prefix;
@@ -64,9 +64,9 @@ record ClusterFile(
         }
         if (operators != null
                 && !operators.values().stream()
-                        .map(Operator.Access::parse)
+                        .map(Operator.AccessLevel::parse)
                         .toList()
-                        .contains(Operator.Access.ADMIN)) {
+                        .contains(Operator.AccessLevel.ADMIN)) {
             throw new IllegalArgumentException("one of the operators must be an admin");
         }
     }
@@ -78,7 +78,7 @@ record ClusterFile(
             @Nullable Boolean presharedKeys) {
         Mesh {
             Duration age = rotateEvery == null ? null : HumanTime.parse(rotateEvery);
-            var unused = new MeshPolicy(Topology.parse(topology), age); // throws if there can be no such mesh
+            var unused = new MeshSettings(Topology.parse(topology), age); // throws if there can be no such mesh
             rotateEvery = exact(rotateEvery);
             presharedKeys = onlyTrue(presharedKeys);
         }
@@ -112,7 +112,7 @@ record ClusterFile(
             @Nullable SortedMap<String, SortedSet<String>> records,
             @Nullable SortedMap<String, List<Endpoint>> upstreams) {
         Names {
-            var unused = new Dns(domain, List.of()); // throws if it is no domain
+            var unused = new DnsSettings(domain, List.of()); // throws if it is no domain
             SortedMap<String, SortedSet<String>> targets = new TreeMap<>();
             orEmpty(records)
                     .forEach((name, all) -> all.forEach(target -> {
@@ -122,7 +122,7 @@ record ClusterFile(
             records = targets.isEmpty() ? null : targets;
             SortedMap<String, List<Endpoint>> servers = new TreeMap<>(orEmpty(upstreams));
             servers.entrySet()
-                    .removeIf(rule -> new Dns.Upstream(rule.getKey(), rule.getValue())
+                    .removeIf(rule -> new DnsSettings.Upstream(rule.getKey(), rule.getValue())
                             .servers()
                             .isEmpty());
             upstreams = servers.isEmpty() ? null : servers;
@@ -174,7 +174,7 @@ record ClusterFile(
         requireValues(tree, file + ": ");
         if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
             AccessPolicy policy = Yaml.as(tree.get("policy"), AccessPolicy.class, file);
-            policy.problem().ifPresent(problem -> {
+            policy.validationError().ifPresent(problem -> {
                 throw new IllegalArgumentException(file + ": " + problem);
             });
             tree.set("policy", tree(policy));

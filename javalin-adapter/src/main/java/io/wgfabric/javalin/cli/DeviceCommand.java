@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
@@ -290,7 +290,7 @@ final class DeviceCommand {
     }
 
     private static String text(JsonNode gateways) {
-        Gateways shared = read(gateways, GatewayList.class).shared();
+        GatewaySettings shared = read(gateways, GatewayList.class).shared();
         return shared == null
                 ? "There is no gateway yet; the first device makes the managers gateways.\n"
                 : "Gateways     " + Cells.joined(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()

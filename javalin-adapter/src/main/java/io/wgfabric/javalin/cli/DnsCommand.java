@@ -3,8 +3,8 @@ package io.wgfabric.javalin.cli;
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.core.wire.Bodies;
@@ -163,7 +163,7 @@ final class DnsCommand {
                             ? Endpoint.parse(server)
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
-            JsonNode dns = call("PUT", "/upstreams", new Dns.Upstream(domain, parsed));
+            JsonNode dns = call("PUT", "/upstreams", new DnsSettings.Upstream(domain, parsed));
             String whom = parsed.isEmpty() ? "their own name servers" : String.join(", ", servers);
             printer.print(dns, () -> "Nodes ask " + whom + " for the names in " + domain + ".\n");
             return 0;

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.wire.Bodies;
 import java.io.IOException;
 import java.time.Instant;
@@ -21,11 +21,11 @@ import tools.jackson.databind.JsonNode;
 final class KeyCommand {
 
     /** Takes {@code token}, {@code config} or {@code authority}. */
-    static final class KeyParser implements ITypeConverter<SigningKey> {
+    static final class KeyParser implements ITypeConverter<SigningKeyType> {
         @Override
-        public SigningKey convert(String text) {
+        public SigningKeyType convert(String text) {
             try {
-                return SigningKey.parse(text);
+                return SigningKeyType.parse(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
@@ -54,7 +54,7 @@ final class KeyCommand {
             footer = {"  fabric key rotate token", "  fabric key rotate config", "  fabric key rotate authority"})
     static final class Rotate extends Inquiry {
         @Parameters(paramLabel = "KEY", converter = KeyParser.class, description = "token, config or authority.")
-        private SigningKey key = SigningKey.TOKEN;
+        private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Override
         public Integer call() throws IOException {
@@ -75,7 +75,7 @@ final class KeyCommand {
             footer = {"  fabric key retire token", "  fabric key retire authority --yes"})
     static final class Retire extends Inquiry {
         @Parameters(paramLabel = "KEY", converter = KeyParser.class, description = "token, config or authority.")
-        private SigningKey key = SigningKey.TOKEN;
+        private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Mixin
         private Confirmation confirmation = new Confirmation();

@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.javalin.cli.ClusterFile.Mesh;
@@ -49,7 +49,7 @@ final class LiveCluster {
                 .toList();
         for (JsonNode use : managers.list("/v1/ipam/addresses")) {
             String name = use.path("reservedFor").asString("");
-            if (!name.isEmpty() && !name.equals(Gateways.NAME.text())) {
+            if (!name.isEmpty() && !name.equals(GatewaySettings.RESERVED_NAME.text())) {
                 reservations
                         .computeIfAbsent(name, key -> new TreeSet<>())
                         .add(Address.parse(use.path("address").asString()));

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.agent.AtomicFiles;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.Bodies;
@@ -38,11 +38,11 @@ import tools.jackson.databind.node.ObjectNode;
 final class OperatorCommand {
 
     /** Takes {@code viewer}, {@code operator} or {@code admin}. */
-    static final class AccessParser implements ITypeConverter<Access> {
+    static final class AccessParser implements ITypeConverter<AccessLevel> {
         @Override
-        public Access convert(String text) {
+        public AccessLevel convert(String text) {
             try {
-                return Access.parse(text);
+                return AccessLevel.parse(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
@@ -67,7 +67,7 @@ final class OperatorCommand {
                 paramLabel = "ROLE",
                 converter = AccessParser.class,
                 description = "viewer, operator or admin.")
-        private Access access = Access.VIEWER;
+        private AccessLevel access = AccessLevel.VIEWER;
 
         @Option(
                 names = "--out",
@@ -110,7 +110,7 @@ final class OperatorCommand {
      *
      * @param out null to write no file
      */
-    static Made create(ClientOptions managers, String name, Access access, @Nullable Path out) throws IOException {
+    static Made create(ClientOptions managers, String name, AccessLevel access, @Nullable Path out) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         Bodies.NewOperator body = new Bodies.NewOperator(credential.id(), name, access.text(), credential.hash());
         OperatorCreated created =

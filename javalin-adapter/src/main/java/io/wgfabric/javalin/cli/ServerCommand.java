@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Limits;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
@@ -214,7 +214,7 @@ final class ServerCommand {
                         .submit(
                                 Actor.system("init"),
                                 new RequestId("init:mesh"),
-                                new SetMeshPolicy(new MeshPolicy(topology, null)))
+                                new SetMeshPolicy(new MeshSettings(topology, null)))
                         .toCompletableFuture()
                         .join()
                         .orThrow();
@@ -244,7 +244,7 @@ final class ServerCommand {
 
         private static void showTokens(FabricServer server, PrintWriter out) {
             Issued peer = issue(server, Role.PEER, 0);
-            Issued manager = issue(server, Role.MGMT, Limits.MANAGERS - 1);
+            Issued manager = issue(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
             out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
             out.println();
             out.println("    " + TokenRow.joinCommand(Role.PEER, peer.text()));

@@ -6,7 +6,7 @@ import io.wgfabric.agent.LocalStatus;
 import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Renewal;
@@ -233,7 +233,7 @@ public final class Doctor {
             add(NodeChecks.way(
                     String.valueOf(identity.interfaceName()),
                     LocalStatus.strays(netmap, identity.node()).orElse(null)));
-            Gateways shared = netmap.gateways();
+            GatewaySettings shared = netmap.gateways();
             if (shared != null
                     && netmap.member(identity.node())
                             .filter(Netmap.Member::isGateway)

@@ -9,8 +9,8 @@ import io.wgfabric.agent.Join;
 import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Dns;
 import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
@@ -172,9 +172,10 @@ class ApplyCommandTest {
                 List.of("admin"), view.operators().stream().map(Operator::name).toList());
         assertEquals(Optional.empty(), cluster.accessPolicy());
         assertEquals(
-                new Dns("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))), cluster.dns());
+                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))),
+                cluster.dns());
         assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null));
-        assertEquals(Topology.HUB, cluster.meshPolicy().topology());
+        assertEquals(Topology.HUB, cluster.meshSettings().topology());
     }
 
     @Test

@@ -7,9 +7,9 @@ import io.wgfabric.agent.LocalStatus;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
@@ -29,7 +29,7 @@ class PeerStatusTest {
                 new NodeName(name),
                 Role.PEER,
                 List.of(Address.parse("100.64.0." + number)),
-                Plane.MAIN,
+                InterfaceSlot.MAIN,
                 via == null ? null : new NodeName(via),
                 via == null ? Endpoint.parse("203.0.113.10:51820") : null,
                 via == null ? NOW.minusSeconds(12) : null,

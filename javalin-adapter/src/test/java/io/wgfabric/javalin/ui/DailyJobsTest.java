@@ -178,7 +178,7 @@ class DailyJobsTest {
             page.getByLabel("Topology").selectOption("hub");
             confirm("Save");
             page.waitForCondition(
-                    () -> state().cluster().orElseThrow().meshPolicy().topology() == Topology.HUB);
+                    () -> state().cluster().orElseThrow().meshSettings().topology() == Topology.HUB);
         });
         job("add an operator", () -> {
             Pages.go(page, "Operators");

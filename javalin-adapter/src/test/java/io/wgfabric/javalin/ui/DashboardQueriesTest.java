@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeClients;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -55,7 +55,7 @@ class DashboardQueriesTest {
 
     /** Writes the shipped configuration with other addresses, files and intervals. */
     private Path configuration(Fixture fixture) throws IOException {
-        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.operator(Access.VIEWER)));
+        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.operator(AccessLevel.VIEWER)));
         Path credential = Files.writeString(
                 root.resolve("credential"), viewer.path("credential").asString());
         String targets = fixture.managers.stream()

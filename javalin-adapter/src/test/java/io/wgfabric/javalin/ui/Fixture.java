@@ -110,7 +110,7 @@ final class Fixture implements AutoCloseable {
     }
 
     /** Creates another operator and returns his file. */
-    Path operator(Operator.Access access) throws IOException {
+    Path operator(Operator.AccessLevel access) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         submit(new Command.CreateOperator(
                 new Operator(credential.id(), access.text() + "-1", access, credential.hash())));

@@ -231,7 +231,8 @@ class WebPageBrowserTest {
     @Test
     void viewerSeesAllAndNoButtonThatHeHasNoRightTo() throws Exception {
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");
-        Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.operator(Operator.Access.VIEWER));
+        Page page =
+                Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.operator(Operator.AccessLevel.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
         for (String view : Pages.VIEWS) {
             Pages.go(page, view);

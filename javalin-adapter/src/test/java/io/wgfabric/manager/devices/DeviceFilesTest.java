@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Gateways;
+import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
@@ -64,7 +64,8 @@ class DeviceFilesTest {
     }
 
     private static String file(String host, String allowed, boolean preshared) {
-        Gateways gateways = new Gateways(KEY.publicKey(), host, 51_822, List.of(Address.parse("10.120.0.2")));
+        GatewaySettings gateways =
+                new GatewaySettings(KEY.publicKey(), host, 51_822, List.of(Address.parse("10.120.0.2")));
         return new DeviceFiles(
                         new DeviceConfig(
                                 NodeId.of(1),

@@ -4,7 +4,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.Keys;
@@ -40,8 +40,8 @@ final class Callers implements AutoCloseable {
     private static final Duration LONG_AGO = Duration.ofDays(4_000);
 
     private final LoneManager admin = LoneManager.start();
-    private final LoneManager operator = LoneManager.start(Access.OPERATOR);
-    private final LoneManager viewer = LoneManager.start(Access.VIEWER);
+    private final LoneManager operator = LoneManager.start(AccessLevel.OPERATOR);
+    private final LoneManager viewer = LoneManager.start(AccessLevel.VIEWER);
     private final LoneManager stranger = LoneManager.start();
     private final Map<String, Client> fixed = new LinkedHashMap<>();
     private final LoneManager.Joined removed;

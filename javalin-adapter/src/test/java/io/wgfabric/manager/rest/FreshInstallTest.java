@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Plane;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.PassphraseLock;
 import io.wgfabric.core.crypto.Sealer;
@@ -62,8 +62,9 @@ class FreshInstallTest {
             for (String name : List.of("token-key", "config-key")) {
                 secrets.put(name, view.publicKey(name).orElseThrow().hex());
             }
-            for (Plane plane : Plane.values()) {
-                secrets.put("wireguard " + plane, server.self().keys().on(plane).toString());
+            for (InterfaceSlot plane : InterfaceSlot.values()) {
+                secrets.put(
+                        "wireguard " + plane, server.self().keys().key(plane).toString());
             }
         }
         try (Stream<Path> tree = Files.walk(data)) {

@@ -185,7 +185,7 @@ class JoinTest {
 
     private List<AuditEntry> audited(String action, String outcome) {
         FabricView view = manager.core.fabric().view();
-        return Stream.concat(view.audit().stream(), view.routine().stream())
+        return Stream.concat(view.audit().stream(), view.routineAudit().stream())
                 .filter(entry ->
                         entry.action().equals(action) && entry.outcome().equals(outcome))
                 .toList();

@@ -11,7 +11,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
@@ -88,11 +88,11 @@ final class LoneManager implements AutoCloseable {
     /** A node that has joined, with its credentials. */
     record Joined(NodeId id, String name, KeyPair pair, SSLContext tls, JoinAnswer answer) {}
 
-    private LoneManager(Access access, Duration stall, int burst) {
+    private LoneManager(AccessLevel access, Duration stall, int burst) {
         this(access, stall, burst, ConnectionLimits.DEFAULT);
     }
 
-    private LoneManager(Access access, Duration stall, int burst, ConnectionLimits limits) {
+    private LoneManager(AccessLevel access, Duration stall, int burst, ConnectionLimits limits) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = Sealer.generateKey();
@@ -151,25 +151,25 @@ final class LoneManager implements AutoCloseable {
     }
 
     static LoneManager start() {
-        return new LoneManager(Access.ADMIN, WatchHub.STALL, UNLIMITED);
+        return new LoneManager(AccessLevel.ADMIN, WatchHub.STALL, UNLIMITED);
     }
 
     /** @param access the access of its one operator */
-    static LoneManager start(Access access) {
+    static LoneManager start(AccessLevel access) {
         return new LoneManager(access, WatchHub.STALL, UNLIMITED);
     }
 
     static LoneManager start(Duration stall) {
-        return new LoneManager(Access.ADMIN, stall, UNLIMITED);
+        return new LoneManager(AccessLevel.ADMIN, stall, UNLIMITED);
     }
 
     /** @param burst the requests without a credential that are allowed in total; waiting allows no more */
     static LoneManager start(int burst) {
-        return new LoneManager(Access.ADMIN, WatchHub.STALL, burst);
+        return new LoneManager(AccessLevel.ADMIN, WatchHub.STALL, burst);
     }
 
     static LoneManager start(ConnectionLimits limits) {
-        return new LoneManager(Access.ADMIN, WatchHub.STALL, UNLIMITED, limits);
+        return new LoneManager(AccessLevel.ADMIN, WatchHub.STALL, UNLIMITED, limits);
     }
 
     FabricTrust trust() {

@@ -8,10 +8,10 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
@@ -94,7 +94,7 @@ class NodeFaultsTest {
                 new Command.QuarantineNode(other.id(), "mine now"),
                 new Command.ReleaseNode(other.id()),
                 new Command.RotateNodeKey(other.id()),
-                new InternalCommand.PublishKey(other.id(), Plane.MAIN, LoneManager.newKey()),
+                new InternalCommand.PublishKey(other.id(), InterfaceSlot.MAIN, LoneManager.newKey()),
                 new Command.RevokeToken(TokenId.of(1), true))) {
             Outcome outcome = manager.core
                     .fabric()
@@ -135,8 +135,8 @@ class NodeFaultsTest {
         assertEquals("key-taken", published.slug());
         Set<PublicKey> keys = new HashSet<>();
         for (Node node : view().nodes()) {
-            for (Plane plane : Plane.values()) {
-                assertTrue(keys.add(node.keys().on(plane)), node.name() + " shares a key");
+            for (InterfaceSlot plane : InterfaceSlot.values()) {
+                assertTrue(keys.add(node.keys().key(plane)), node.name() + " shares a key");
             }
         }
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Tls;
 import java.util.Locale;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Tests operators over the wire, at a running manager. */
 class OperatorsTest {
 
-    private static Map<String, Object> body(OperatorCredential credential, String name, Access access) {
+    private static Map<String, Object> body(OperatorCredential credential, String name, AccessLevel access) {
         return Map.of("id", credential.id(), "name", name, "access", access.text(), "secretHash", credential.hash());
     }
 
@@ -30,7 +30,8 @@ class OperatorsTest {
             Client second = client(manager, credential);
             assertEquals(401, second.ask("GET", "/v1/tokens").status());
 
-            Reply created = manager.operator().ask("POST", "/v1/operators", body(credential, "second", Access.VIEWER));
+            Reply created =
+                    manager.operator().ask("POST", "/v1/operators", body(credential, "second", AccessLevel.VIEWER));
             assertEquals(201, created.status(), created.body());
             assertEquals(200, second.ask("GET", "/v1/tokens").status());
             assertEquals(
@@ -63,7 +64,7 @@ class OperatorsTest {
             String key = UUID.randomUUID().toString();
             for (int i = 0; i < 2; i++) {
                 Reply reply = manager.operator()
-                        .ask("POST", "/v1/operators", body(credential, "second", Access.OPERATOR), key);
+                        .ask("POST", "/v1/operators", body(credential, "second", AccessLevel.OPERATOR), key);
                 assertEquals(201, reply.status(), reply.body());
             }
             assertEquals(2, manager.core.fabric().view().operators().size());

@@ -121,11 +121,11 @@ class PresharedKeyRoutesTest {
 
     @Test
     void tooManyAtOnceAreRefused() throws Exception {
-        List<Pair> most = Collections.nCopies(Limits.PRESHARED_KEYS, seenFromOne(1, ONE));
+        List<Pair> most = Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST, seenFromOne(1, ONE));
         assertEquals(200, ask(one, most).status());
         assertEquals(
                 400,
-                ask(one, Collections.nCopies(Limits.PRESHARED_KEYS + 1, seenFromOne(1, ONE)))
+                ask(one, Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST + 1, seenFromOne(1, ONE)))
                         .status());
     }
 

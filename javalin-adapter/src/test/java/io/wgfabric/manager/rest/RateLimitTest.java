@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
@@ -117,16 +117,16 @@ class RateLimitTest {
                     new People(embedded.fabric(), clock),
                     clock);
             for (int i = 0; i < Doorkeeper.CHANGES_OF_OPERATOR; i++) {
-                door.spendChange(caller(1, Access.OPERATOR));
-                door.spendChange(caller(2, Access.ADMIN));
+                door.spendChange(caller(1, AccessLevel.OPERATOR));
+                door.spendChange(caller(2, AccessLevel.ADMIN));
             }
-            assertThrows(ProblemException.class, () -> door.spendChange(caller(1, Access.OPERATOR)));
-            door.spendChange(caller(2, Access.ADMIN));
-            door.spendChange(caller(3, Access.OPERATOR));
+            assertThrows(ProblemException.class, () -> door.spendChange(caller(1, AccessLevel.OPERATOR)));
+            door.spendChange(caller(2, AccessLevel.ADMIN));
+            door.spendChange(caller(3, AccessLevel.OPERATOR));
         }
     }
 
-    private static Caller caller(int number, Access access) {
+    private static Caller caller(int number, AccessLevel access) {
         return new Caller.Credentialed(
                 new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
     }

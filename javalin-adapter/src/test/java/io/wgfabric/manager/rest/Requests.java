@@ -9,13 +9,13 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.state.InternalCommand;
@@ -178,7 +178,7 @@ final class Requests {
             Operator operator = new Operator(
                     OperatorId.of(RANDOM.nextLong()),
                     UUID.randomUUID().toString(),
-                    Access.VIEWER,
+                    AccessLevel.VIEWER,
                     Bytes.of(new byte[32]));
             manager.submit(new Command.CreateOperator(operator));
             return path.replace("{operator}", operator.id().text());
@@ -195,7 +195,7 @@ final class Requests {
         }
         if (path.contains("{key}")) {
             turnKeys(route.endsWith("/retire"), manager);
-            return path.replace("{key}", SigningKey.TOKEN.text());
+            return path.replace("{key}", SigningKeyType.TOKEN.text());
         }
         if (path.endsWith("/explain")) {
             return path + "?from=10.9.9.9&to=internet&port=icmp";
@@ -211,7 +211,7 @@ final class Requests {
 
     /** Rotates the keys that sign tokens until the old one can be retired, or finishes their rotation. */
     private static void turnKeys(boolean toBeRetired, LoneManager manager) {
-        if (keys(manager).isAtRest()) {
+        if (keys(manager).isStable()) {
             if (!toBeRetired) {
                 return;
             }
@@ -220,21 +220,21 @@ final class Requests {
                     .rotate(
                             Actor.system("test"),
                             new RequestId(UUID.randomUUID().toString()),
-                            SigningKey.TOKEN)
+                            SigningKeyType.TOKEN)
                     .toCompletableFuture()
                     .join();
         }
         if (keys(manager).used() < keys(manager).newest()) {
             manager.submit(new InternalCommand.UseSigningKey(
-                    SigningKey.TOKEN, keys(manager).newest()));
+                    SigningKeyType.TOKEN, keys(manager).newest()));
         }
         if (!toBeRetired) {
-            manager.submit(
-                    new Command.RetireSigningKey(SigningKey.TOKEN, keys(manager).oldest()));
+            manager.submit(new Command.RetireSigningKey(
+                    SigningKeyType.TOKEN, keys(manager).oldest()));
         }
     }
 
-    private static SigningKeys keys(LoneManager manager) {
-        return manager.core.fabric().view().signing(SigningKey.TOKEN);
+    private static SigningKeyGenerations keys(LoneManager manager) {
+        return manager.core.fabric().view().signingKeyGenerations(SigningKeyType.TOKEN);
     }
 }

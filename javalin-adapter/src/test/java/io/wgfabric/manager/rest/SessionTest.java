@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.Access;
+import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Tls;
@@ -78,7 +78,7 @@ class SessionTest {
         return ask("GET", "/v1/nodes", "", with(cookie)).statusCode();
     }
 
-    private OperatorCredential another(Access access) {
+    private OperatorCredential another(AccessLevel access) {
         OperatorCredential credential = OperatorCredential.generate();
         manager.submit(new Command.CreateOperator(new Operator(credential.id(), "other", access, credential.hash())));
         return credential;
@@ -104,7 +104,7 @@ class SessionTest {
 
     @Test
     void sessionDoesWhatItsOperatorMay() throws Exception {
-        String viewer = cookie(signIn(another(Access.VIEWER)));
+        String viewer = cookie(signIn(another(AccessLevel.VIEWER)));
         String admin = cookie(signIn(manager.operator));
 
         assertEquals(200, look(viewer));
@@ -150,7 +150,7 @@ class SessionTest {
 
     @Test
     void revokedOperatorsSessionEndsAtOnce() throws Exception {
-        OperatorCredential other = another(Access.ADMIN);
+        OperatorCredential other = another(AccessLevel.ADMIN);
         String cookie = cookie(signIn(other));
         assertEquals(200, look(cookie));
 
@@ -213,7 +213,7 @@ class SessionTest {
 
     @Test
     void oneMoreSessionEndsTheOldestOfTheSameOperatorAlone() throws Exception {
-        String others = cookie(signIn(another(Access.VIEWER)));
+        String others = cookie(signIn(another(AccessLevel.VIEWER)));
         List<String> own = new ArrayList<>();
         for (int i = 0; i <= Sessions.OF_OPERATOR; i++) {
             own.add(cookie(signIn(manager.operator)));

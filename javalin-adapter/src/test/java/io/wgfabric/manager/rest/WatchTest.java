@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Edition;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
@@ -224,7 +224,7 @@ class WatchTest {
      */
     @Test
     void whoWasToldByAManagerThatStartedAgainIsToldWhatFollowsIt() {
-        Edition told = manager.core.fabric().view().edition();
+        StateVersion told = manager.core.fabric().view().stateVersion();
         growTo(1);
         PublishedNetmap newest =
                 manager.core.netmaps().at(manager.core.fabric().view()).orElseThrow();

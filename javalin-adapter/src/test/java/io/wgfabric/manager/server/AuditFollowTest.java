@@ -163,7 +163,7 @@ class AuditFollowTest {
         submit(
                 first,
                 new Command.CreateOperator(
-                        new Operator(credential.id(), "second", Operator.Access.VIEWER, credential.hash())));
+                        new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
         List<Running> followers = new ArrayList<>();
         try {
             for (FabricServer server : List.of(first, second)) {
@@ -227,12 +227,12 @@ class AuditFollowTest {
         FabricServer server = cluster.init("m1");
         int beyond = 50;
         List<CompletableFuture<Outcome>> recorded = new ArrayList<>();
-        for (int i = 0; i < Limits.AUDIT_ENTRIES + beyond; i++) {
+        for (int i = 0; i < Limits.MAX_AUDIT_ENTRIES + beyond; i++) {
             recorded.add(later(server, new Command.ReleaseNode(NodeId.of(7))));
         }
         recorded.forEach(CompletableFuture::join);
         List<AuditEntry> kept = server.fabric().view().audit();
-        assertEquals(Limits.AUDIT_ENTRIES, kept.size());
+        assertEquals(Limits.MAX_AUDIT_ENTRIES, kept.size());
         String context = DataFolder.operatorFile(cluster.data("m1")).toString();
 
         // The oldest entry that is kept serves only for its hash.

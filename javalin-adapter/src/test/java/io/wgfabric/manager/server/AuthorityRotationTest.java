@@ -15,8 +15,8 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
-import io.wgfabric.api.SigningKeys;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
@@ -64,8 +64,8 @@ class AuthorityRotationTest {
         var unused = admin().call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
     }
 
-    private static SigningKeys keys(FabricServer server) {
-        return server.fabric().view().signing(SigningKey.AUTHORITY);
+    private static SigningKeyGenerations keys(FabricServer server) {
+        return server.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
     }
 
     /** Waits until every manager has taken the step and stored a certificate of the authority that issues now. */

@@ -72,7 +72,7 @@ class LevelUpgradeTest {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // This waits longer than a command can be in doubt; after that time the manager tells it again.
         await().atMost(ReplicatedFabric.TIMEOUT.multipliedBy(3))
-                .until(() -> Objects.requireNonNull(server.self().services()).supports() == Levels.NEWEST);
+                .until(() -> Objects.requireNonNull(server.self().services()).maxFeatureLevel() == Levels.NEWEST);
     }
 
     @Test
@@ -141,7 +141,7 @@ class LevelUpgradeTest {
         FabricServer server = cluster.init("m1");
         Node self = server.self();
         ManagerServices services = Objects.requireNonNull(self.services());
-        assertEquals(Levels.NEWEST, services.supports());
+        assertEquals(Levels.NEWEST, services.maxFeatureLevel());
         server.close();
         NodeStore.Identity identity = new NodeStore(DataFolder.nodeFolder(cluster.data("m1"))).identity();
         appendUnknown(cluster.data("m1").resolve("raft"), identity.cluster() + "/" + identity.node());

@@ -111,7 +111,7 @@ class RecoveryTest {
         FabricServer again = cluster.run("m3");
 
         assertTrue(before.isBefore(begins));
-        assertEquals(2, view(again).edition().epoch());
+        assertEquals(2, view(again).stateVersion().epoch());
         assertEquals(
                 List.of("m3"),
                 view(again).nodes().stream()
@@ -156,7 +156,7 @@ class RecoveryTest {
         }
         FabricServer second = startBoth();
 
-        assertEquals(1, view(second).edition().epoch());
+        assertEquals(1, view(second).stateVersion().epoch());
     }
 
     /** Starts both managers at once, since neither serves before the other is there. */
@@ -218,7 +218,7 @@ class RecoveryTest {
 
         FabricServer again = cluster.run("m1");
 
-        assertEquals(2, view(again).edition().epoch());
+        assertEquals(2, view(again).stateVersion().epoch());
         List<AuditEntry> recoveries = view(again).audit().stream()
                 .filter(entry -> entry.action().equals("recover-cluster"))
                 .toList();
@@ -234,7 +234,7 @@ class RecoveryTest {
 
         recover("m1");
 
-        assertEquals(3, view(cluster.run("m1")).edition().epoch());
+        assertEquals(3, view(cluster.run("m1")).stateVersion().epoch());
     }
 
     @Test

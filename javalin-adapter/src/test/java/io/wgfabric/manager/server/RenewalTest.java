@@ -208,7 +208,7 @@ class RenewalTest {
             submit(
                     first,
                     new Command.CreateOperator(
-                            new Operator(credential.id(), "second", Operator.Access.VIEWER, credential.hash())));
+                            new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
             Path file = root.resolve("second.json");
             OperatorFile own = OperatorFile.read(DataFolder.operatorFile(root.resolve("m1")));
             for (FabricServer server : List.of(first, second)) {

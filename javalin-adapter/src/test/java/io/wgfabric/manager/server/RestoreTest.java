@@ -128,7 +128,7 @@ class RestoreTest {
         assertEquals(2, unknown.asOf().epoch());
         FabricServer grown = cluster.join("m4", TestCluster.token(restored, Role.MGMT, 1));
         assertEquals(2, grown.fabric().log().status().voters().size());
-        assertEquals(2, view(grown).edition().epoch());
+        assertEquals(2, view(grown).stateVersion().epoch());
     }
 
     /**
@@ -184,7 +184,7 @@ class RestoreTest {
 
         restore("new", TestCluster.settings("m1"));
 
-        assertEquals(2, view(cluster.run("new")).edition().epoch());
+        assertEquals(2, view(cluster.run("new")).stateVersion().epoch());
     }
 
     @Test
@@ -231,7 +231,7 @@ class RestoreTest {
         other.close();
         assertTrue(message(assertThrows(IOException.class, () -> restore("other", TestCluster.settings("m1"))))
                 .contains("holds a manager already"));
-        assertEquals(1, view(first).edition().epoch());
+        assertEquals(1, view(first).stateVersion().epoch());
     }
 
     @Test

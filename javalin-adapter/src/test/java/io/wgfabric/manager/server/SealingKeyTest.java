@@ -107,13 +107,13 @@ class SealingKeyTest {
         await().until(() -> isCurrent("m1", first));
 
         assertEquals(answer, client.call("POST", path, null, String.class, "once"));
-        assertEquals(2, view(first).sealing().generation());
+        assertEquals(2, view(first).sealingKeyState().generation());
         client.call("POST", "/v1/tokens", Map.of("role", "peer"), String.class, "another");
         ControlException reused =
                 assertThrows(ControlException.class, () -> client.call("POST", path, null, String.class, "another"));
         assertEquals("request-id-reused", reused.slug());
         client.call("POST", path, null, String.class, "twice");
-        assertEquals(3, view(first).sealing().generation());
+        assertEquals(3, view(first).sealingKeyState().generation());
     }
 
     @Test
@@ -133,14 +133,14 @@ class SealingKeyTest {
 
         rotate();
 
-        assertEquals(2, view(first).sealing().generation());
-        assertEquals(3, view(first).sealing().wrapped().size());
+        assertEquals(2, view(first).sealingKeyState().generation());
+        assertEquals(3, view(first).sealingKeyState().wrapped().size());
         assertFalse(SealingKeyRotation.opens(view(first), before));
         await().until(() -> isCurrent("m1", first) && isCurrent("m2", first));
         // The removed manager still has its old file, but nothing in it opens a copy of the state.
         SealingKeyFile old = SealingKeyFile.open(keyFile("m4"), Passphrase.NONE);
         assertFalse(SealingKeyRotation.opens(view(first), old.sealingKey()));
-        assertFalse(view(first).sealing().wrapped().values().stream().anyMatch(wrapped -> opens(old, wrapped)));
+        assertFalse(view(first).sealingKeyState().wrapped().values().stream().anyMatch(wrapped -> opens(old, wrapped)));
 
         FabricServer back = cluster.run("m3");
         await().until(() -> isCurrent("m3", back));
@@ -149,7 +149,7 @@ class SealingKeyTest {
         awaitKeys(first, 4);
         rotate();
         await().until(() -> isCurrent("m5", later) && isCurrent("m3", back) && isCurrent("m1", first));
-        assertEquals(3, view(later).sealing().generation());
+        assertEquals(3, view(later).sealingKeyState().generation());
     }
 
     private static boolean opens(SealingKeyFile file, Bytes wrapped) {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKey;
+import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import java.nio.file.Path;
@@ -28,19 +28,23 @@ class SigningKeyTest {
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private static void rotate(ControlClient admin, SigningKey key) {
+    private static void rotate(ControlClient admin, SigningKeyType key) {
         var unused = admin.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null, String.class);
     }
 
-    private static void retire(ControlClient admin, SigningKey key) {
+    private static void retire(ControlClient admin, SigningKeyType key) {
         var unused =
                 admin.call("POST", "/v1/signing-keys/" + key.text() + "/retire", Map.of("generation", 1), String.class);
     }
 
-    private static void awaitUsed(List<FabricServer> servers, SigningKey key, int generation) {
+    private static void awaitUsed(List<FabricServer> servers, SigningKeyType key, int generation) {
         await().atMost(PATIENCE)
                 .until(() -> servers.stream()
-                        .allMatch(server -> server.fabric().view().signing(key).used() == generation));
+                        .allMatch(server -> server.fabric()
+                                        .view()
+                                        .signingKeyGenerations(key)
+                                        .used()
+                                == generation));
     }
 
     @Test
@@ -50,15 +54,15 @@ class SigningKeyTest {
             FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
             ControlClient admin = Access.operator(DataFolder.operatorFile(root.resolve("m1")));
             String before = TestCluster.token(first, Role.PEER, 0);
-            rotate(admin, SigningKey.TOKEN);
+            rotate(admin, SigningKeyType.TOKEN);
             TestPeer.join(root.resolve("known"), before);
-            awaitUsed(List.of(first, second), SigningKey.TOKEN, 2);
+            awaitUsed(List.of(first, second), SigningKeyType.TOKEN, 2);
 
             String after = TestCluster.token(second, Role.PEER, 0);
             TestPeer.join(root.resolve("old"), before);
             TestPeer.join(root.resolve("new"), after);
 
-            retire(admin, SigningKey.TOKEN);
+            retire(admin, SigningKeyType.TOKEN);
             ControlException refused =
                     assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("late"), before));
             // Any manager may be asked: one that still believes the key knows that the token has ended with it.
@@ -77,10 +81,10 @@ class SigningKeyTest {
             Netmap known = there.admit(signedBefore);
             ControlClient admin = Access.operator(DataFolder.operatorFile(root.resolve("m1")));
 
-            rotate(admin, SigningKey.CONFIG);
-            awaitUsed(List.of(first), SigningKey.CONFIG, 2);
+            rotate(admin, SigningKeyType.CONFIG);
+            awaitUsed(List.of(first), SigningKeyType.CONFIG, 2);
             there.admit(there.offered());
-            retire(admin, SigningKey.CONFIG);
+            retire(admin, SigningKeyType.CONFIG);
 
             assertEquals(2, there.admit(there.offered()).signersFrom());
             assertThrows(CryptoException.class, () -> there.admit(signedBefore));
@@ -94,10 +98,10 @@ class SigningKeyTest {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             ControlClient admin = Access.operator(DataFolder.operatorFile(root.resolve("m1")));
-            rotate(admin, SigningKey.TOKEN);
-            rotate(admin, SigningKey.CONFIG);
-            awaitUsed(List.of(first), SigningKey.TOKEN, 2);
-            awaitUsed(List.of(first), SigningKey.CONFIG, 2);
+            rotate(admin, SigningKeyType.TOKEN);
+            rotate(admin, SigningKeyType.CONFIG);
+            awaitUsed(List.of(first), SigningKeyType.TOKEN, 2);
+            awaitUsed(List.of(first), SigningKeyType.CONFIG, 2);
             first.close();
 
             FabricServer again = cluster.run("m1");

@@ -93,7 +93,7 @@ class WrongClockTest {
         assertTrue(off.compareTo(Duration.ofSeconds(30)) < 0, "the cluster's time is " + view.time());
         Node node = view.node(cutOff).orElseThrow();
         assertTrue(node.isQuarantined());
-        assertEquals(until, node.standing().until());
+        assertEquals(until, node.status().until());
         view.tokens().forEach(token -> assertEquals(Token.State.VALID, token.stateAt(view.time())));
     }
 
@@ -128,7 +128,7 @@ class WrongClockTest {
             submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))
                     .orThrow();
             Instant until =
-                    first.fabric().view().node(peer).orElseThrow().standing().until();
+                    first.fabric().view().node(peer).orElseThrow().status().until();
             await().atMost(PATIENCE).until(() -> third.fabric().clock().agreed().isPresent());
 
             for (Duration wrong : WRONG) {

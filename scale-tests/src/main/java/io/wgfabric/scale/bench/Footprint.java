@@ -5,7 +5,7 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.SetHub;
 import io.wgfabric.api.Command.SetMeshPolicy;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
@@ -184,7 +184,7 @@ public final class Footprint {
                 .id();
         submit(fabric, new OfferRoutes(hub, POOLS));
         submit(fabric, new SetHub(hub, true));
-        submit(fabric, new SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
+        submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
     }
 
     private void submit(EmbeddedFabric fabric, Command command) {
@@ -231,7 +231,7 @@ public final class Footprint {
         long worst = 0;
         while (!until.isDone()) {
             long began = System.nanoTime();
-            submit(fabric, new SetMeshPolicy(new MeshPolicy(Topology.HUB, null)));
+            submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
             worst = Math.max(worst, System.nanoTime() - began);
         }
         return worst / 1e6;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.MeshPolicy;
+import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Topology;
@@ -65,7 +65,7 @@ public final class JoinMember implements Front.Member {
                 .toCompletableFuture()
                 .join()
                 .text();
-        MeshPolicy policy = new MeshPolicy(Topology.parse(System.getProperty("bench.topology", "hub")), null);
+        MeshSettings policy = new MeshSettings(Topology.parse(System.getProperty("bench.topology", "hub")), null);
         fabric.fabric()
                 .submit(BENCH, new RequestId("topology"), new Command.SetMeshPolicy(policy))
                 .toCompletableFuture()

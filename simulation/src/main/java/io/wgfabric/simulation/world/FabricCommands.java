@@ -5,6 +5,8 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeEndpoints;
@@ -12,12 +14,10 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Plane;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Role;
-import io.wgfabric.api.Rotation;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
@@ -50,7 +50,7 @@ final class FabricCommands {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", Operator.Access.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
     Asked next(State state, SplittableRandom dice) {
@@ -121,7 +121,7 @@ final class FabricCommands {
     private static Command quarantined(List<Node> all, Node fallback) {
         for (Node node : all) {
             if (!node.isActive()) {
-                Instant until = node.standing().until();
+                Instant until = node.status().until();
                 return until == null
                         ? new Command.ReleaseNode(node.id())
                         : new InternalCommand.EndQuarantine(node.id(), until);
@@ -132,11 +132,13 @@ final class FabricCommands {
 
     private static Command rotation(List<Node> all, Node fallback, SplittableRandom dice) {
         for (Node node : all) {
-            Rotation rotation = node.rotation();
+            KeyRotation rotation = node.rotation();
             if (rotation != null) {
                 return switch (rotation.phase()) {
-                    case REKEY_SPARE -> new InternalCommand.PublishKey(node.id(), Plane.SPARE, key(dice.nextLong()));
-                    case REKEY_MAIN -> new InternalCommand.PublishKey(node.id(), Plane.MAIN, key(dice.nextLong()));
+                    case REKEY_SPARE ->
+                        new InternalCommand.PublishKey(node.id(), InterfaceSlot.SPARE, key(dice.nextLong()));
+                    case REKEY_MAIN ->
+                        new InternalCommand.PublishKey(node.id(), InterfaceSlot.MAIN, key(dice.nextLong()));
                     default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), dice.nextInt(5) == 0);
                 };
             }

@@ -9,15 +9,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A device that shall become a {@link Node}.
+ * The parameters for adding a device, a WireGuard client without an agent, as a {@link Node}.
  *
- * @param addresses those that it has already; empty to get one of each family
- * @param routes the networks behind it, approved at once
- * @param sameSite as in {@link Command.ApproveRoutes}
- * @param ttl the time after which it is removed, at most {@link Limits#DEVICE_TTL}; null for never
- * @param presharedKey the key that it shares with the gateways, sealed; null for none
+ * @param addresses the device's existing addresses, at most one per family; empty to allocate one of each family
+ * @param routes the subnet routes of the device, which are approved immediately
+ * @param sameSite see {@link Command.ApproveRoutes}
+ * @param ttl how long until the device is removed, from 1 second to {@link Limits#MAX_DEVICE_TTL}; null for no expiry
+ * @param presharedKey the sealed PSK that the device shares with the gateways; null for none
  */
-public record Device(
+public record DeviceSpec(
         NodeId id,
         NodeName name,
         PublicKey key,
@@ -27,16 +27,16 @@ public record Device(
         boolean sameSite,
         @Nullable Duration ttl,
         @Nullable Bytes presharedKey) {
-    public Device {
+    public DeviceSpec {
         Objects.requireNonNull(id);
         Objects.requireNonNull(name);
         Objects.requireNonNull(key);
-        addresses = oneOfEachFamily(addresses);
+        addresses = requireOnePerFamily(addresses);
         tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
         routes = List.copyOf(routes);
     }
 
-    static List<Address> oneOfEachFamily(List<Address> addresses) {
+    static List<Address> requireOnePerFamily(List<Address> addresses) {
         if (addresses.stream().map(Address::isV4).distinct().count() < addresses.size()) {
             throw new IllegalArgumentException("a node has at most one IPv4 and one IPv6 address");
         }

@@ -1,11 +1,11 @@
 package io.wgfabric.api;
 
-/** The one text form of all ids. */
-final class Ids {
+/** Formats and validates the text form that all ID types share: a prefix and 13 base32hex characters. */
+final class IdFormat {
     private static final String ALPHABET = "0123456789abcdefghijklmnopqrstuv";
     private static final int DIGITS = 13;
 
-    private Ids() {}
+    private IdFormat() {}
 
     static boolean isValid(String prefix, String text) {
         boolean valid = text.length() == prefix.length() + DIGITS && text.startsWith(prefix);
@@ -15,9 +15,9 @@ final class Ids {
         return valid;
     }
 
-    static void check(String prefix, String text, String what) {
+    static void check(String prefix, String text, String description) {
         if (!isValid(prefix, text)) {
-            throw new IllegalArgumentException(what + " looks like " + prefix + "0123456789abc");
+            throw new IllegalArgumentException(description + " looks like " + prefix + "0123456789abc");
         }
     }
 

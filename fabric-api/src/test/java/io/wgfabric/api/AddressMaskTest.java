@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class MaskTest {
+class AddressMaskTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -14,7 +14,7 @@ class MaskTest {
                 "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff",
                 "fd5a:a5c3:3c96:69e1:1e87:78d2:2db4:4b0f"
             })
-    void everyLengthClearsTheBitsThatArithmeticClears(String text) {
+    void clearsHostBitsForEveryPrefixLength(String text) {
         Address address = Address.parse(text);
         for (int length = 0; length <= address.bits(); length++) {
             int hostBits = address.bits() - length;

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ValuesTest {
+class ValueTypesTest {
 
-    /** RFC 5952 section 4: one text form for each address. */
+    /** Each address has exactly one text form (RFC 5952 section 4). */
     @ParameterizedTest
     @CsvSource({
         "10.0.0.1, 10.0.0.1",
@@ -25,19 +25,19 @@ class ValuesTest {
         "fd00:0:0:0:0:0:0:0, fd00::",
         "1:0:0:2:0:0:0:3, 1:0:0:2::3"
     })
-    void anAddressHasOneTextForm(String in, String out) {
-        assertEquals(out, Address.parse(in).toString());
-        assertEquals(Address.parse(in), Address.parse(out));
+    void formatsAddressCanonically(String input, String canonical) {
+        assertEquals(canonical, Address.parse(input).toString());
+        assertEquals(Address.parse(input), Address.parse(canonical));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "localhost", "10.0.0", "10.0.0.256", "1.2.3.4.5", "::g", "example.com", "fe80::1%eth0"})
-    void aNameIsNoAddressAndIsNeverResolved(String text) {
+    void rejectsHostNamesAndMalformedAddresses(String text) {
         assertThrows(IllegalArgumentException.class, () -> Address.parse(text));
     }
 
     @Test
-    void aPrefixHasNoHostBits() {
+    void prefixRequiresZeroHostBits() {
         assertEquals("10.0.0.0/8", Prefix.parse("10.0.0.0/8").toString());
         assertThrows(IllegalArgumentException.class, () -> Prefix.parse("10.0.0.1/8"));
         assertThrows(IllegalArgumentException.class, () -> Prefix.parse("10.0.0.0/33"));
@@ -46,7 +46,7 @@ class ValuesTest {
     }
 
     @Test
-    void prefixesOverlapWhenOneHoldsTheOther() {
+    void prefixesOverlapWhenOneContainsTheOther() {
         Prefix wide = Prefix.parse("10.0.0.0/8");
         assertTrue(wide.overlaps(Prefix.parse("10.1.0.0/16")));
         assertTrue(Prefix.parse("10.1.0.0/16").overlaps(wide));
@@ -55,7 +55,7 @@ class ValuesTest {
     }
 
     @Test
-    void aPrefixCountsItsAddresses() {
+    void prefixIndexesItsAddresses() {
         Prefix prefix = Prefix.parse("10.0.0.0/24");
         assertEquals(Address.parse("10.0.0.255"), prefix.at(255));
         assertEquals(255, prefix.indexOf(Address.parse("10.0.0.255")).intValue());
@@ -64,7 +64,7 @@ class ValuesTest {
     }
 
     @Test
-    void anEndpointOfIpv6NeedsBrackets() {
+    void ipv6EndpointRequiresBrackets() {
         assertEquals(
                 "[2001:db8::1]:51820", Endpoint.parse("[2001:db8::1]:51820").toString());
         assertEquals("192.0.2.1:1", Endpoint.parse("192.0.2.1:1").toString());
@@ -74,28 +74,30 @@ class ValuesTest {
     }
 
     @Test
-    void aPublicKeyIsWrittenAsWireGuardWritesIt() {
+    void publicKeyUsesWireGuardBase64Format() {
         String text = "xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=";
         assertEquals(text, PublicKey.parse(text).toString());
         assertEquals(PublicKey.parse(text), PublicKey.of(PublicKey.parse(text).bytes()));
         assertThrows(IllegalArgumentException.class, () -> PublicKey.parse(text.substring(1)));
         assertThrows(IllegalArgumentException.class, () -> PublicKey.of(new byte[32]));
-        // The last character carries two bits that no key has.
+        // The last Base64 character has two padding bits, which must be zero.
         assertThrows(
                 IllegalArgumentException.class, () -> PublicKey.parse("xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dh="));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n-", "n-0123456789abz", "t-0123456789abc", "n-0123456789abcd", "N-0123456789abc"})
-    void whatHasNotTheFormOfAnIdIsNone(String text) {
+    void rejectsMalformedNodeId(String text) {
         assertThrows(IllegalArgumentException.class, () -> NodeId.parse(text));
         assertFalse(NodeId.isValid(text));
     }
 
-    /** The text may be a secret in the wrong field, and refusals are told and logged. */
+    /**
+     * The input could be a secret entered in the wrong field, and error messages are returned to clients and logged.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"swordfish", "swordfish/8", "10.0.0.0/swordfish", "10.0.0.1:swordfish", "[swordfish]:1"})
-    void aRefusalDoesNotRepeatWhatWasWritten(String text) {
+    void parseErrorsDoNotEchoInput(String text) {
         List<Function<String, Object>> parsers = List.of(
                 Address::parse,
                 Prefix::parse,
@@ -116,32 +118,32 @@ class ValuesTest {
     }
 
     @Test
-    void anIdIsItsBits() {
+    void nodeIdEncodesItsBits() {
         assertEquals(NodeId.parse(NodeId.of(-1).text()), NodeId.of(-1));
         assertEquals("n-0000000000001", NodeId.of(1).text());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-a", "a-", "A", "a.b", "a_b", "ä"})
-    void whatIsNoDnsLabelIsNoName(String text) {
+    void rejectsNodeNameThatIsNotDnsLabel(String text) {
         assertThrows(IllegalArgumentException.class, () -> NodeName.parse(text));
     }
 
     @Test
-    void theTwoPlanesOfANodeDiffer() {
+    void interfaceSlotsRequireDistinctKeysAndPorts() {
         PublicKey key = PublicKey.parse("xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=");
-        assertThrows(IllegalArgumentException.class, () -> new NodeKeys(key, key).requireOfAgent(Role.PEER));
+        assertThrows(IllegalArgumentException.class, () -> new NodeKeys(key, key).requireValidForAgent(Role.PEER));
         assertThrows(IllegalArgumentException.class, () -> new NodeEndpoints(List.of(), 51820, 51820));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"host", "host:", ":1", "host:x", "host:123456"})
-    void aManagersAddressIsHostAndPort(String text) {
+    void rejectsMalformedManagerAddress(String text) {
         assertThrows(IllegalArgumentException.class, () -> new ManagerServices(text, "host:1"));
     }
 
     @Test
-    void bytesAreEqualByValueAndNotChangedFromOutside() {
+    void bytesAreImmutableAndEqualByValue() {
         byte[] raw = {1, 2};
         Bytes bytes = Bytes.of(raw);
         raw[0] = 9;
