@@ -71,7 +71,7 @@ final class BoxShop {
         return fabric.get()
                 .tenant(customer)
                 .issue(SHOP, new RequestId("order-" + order), wish)
-                .thenApply(TokenIssuer.Issued::text);
+                .thenApply(TokenIssuer.IssuedToken::text);
     }
 
     List<Box> boxes(String customer) {

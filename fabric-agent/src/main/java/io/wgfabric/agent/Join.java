@@ -10,7 +10,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.Admission;
+import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
@@ -121,7 +121,8 @@ public final class Join {
         RequestId recorded = null;
         try {
             RequestId request = store.beginJoin(sha256(plan.token()));
-            recorded = Admission.recorded(request, store.joiningTlsKeys().getPublic());
+            recorded = NodeAdmission.deriveRequestId(
+                    request, store.joiningTlsKeys().getPublic());
             JoinAnswer answer = ask(store, plan, token, request, waiting);
             LOGGER.log(
                     Level.INFO,

@@ -6,48 +6,48 @@ import io.wgfabric.core.state.AuditChain;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks entries of the audit chain one by one, in their order, without the cluster: each must follow the one before
- * it, and its hash must be what the hash before and its own fields make it. Not thread-safe.
+ * Verifies exported audit log entries offline, in order. Each entry must follow the previous one, and its hash must
+ * cover the previous hash and its own fields. Not thread-safe.
  *
- * <p>The hashes have no key. They show that nothing between two entries was changed, left out or put in; that an export
- * is of this cluster, and up to now, is shown by its newest hash being the cluster's.
+ * <p>The hashes are not keyed: they prove only that nothing between two entries was modified, removed or inserted. To
+ * prove that an export is authentic and current, compare its last hash with the cluster's.
  */
 public final class AuditVerifier {
     private @Nullable AuditEntry first;
-    private @Nullable AuditEntry newest;
+    private @Nullable AuditEntry last;
 
     /**
-     * Checks the next entry: returns one line that names it and says what is wrong, or null if it fits. Nothing is to
-     * be checked after a fault.
+     * Verifies the next entry and returns a one-line error that names it, or null if it is valid. Do not call again
+     * after an error.
      *
-     * @param before the hash that the entry says it follows
+     * @param previousHash the predecessor hash that the entry claims
      */
-    public @Nullable String check(Bytes before, AuditEntry entry) {
-        AuditEntry previous = newest;
+    public @Nullable String check(Bytes previousHash, AuditEntry entry) {
+        AuditEntry previous = last;
         if (previous != null && entry.number() != previous.number() + 1) {
             return "entry " + entry.number() + " follows entry " + previous.number() + ": there is a gap";
         }
-        if (previous != null && !before.equals(previous.hash())) {
+        if (previous != null && !previousHash.equals(previous.hash())) {
             return "entry " + entry.number() + " does not follow entry " + previous.number() + ": one was changed";
         }
-        if (entry.number() == 1 && !before.equals(AuditChain.START)) {
+        if (entry.number() == 1 && !previousHash.equals(AuditChain.START)) {
             return "entry 1 does not begin the chain";
         }
-        if (!AuditChain.verifies(before, entry)) {
+        if (!AuditChain.verifies(previousHash, entry)) {
             return "entry " + entry.number() + " was changed: its hash is not that of what it says";
         }
         first = previous == null ? entry : first;
-        newest = entry;
+        last = entry;
         return null;
     }
 
-    /** Returns the first entry that was checked; null if none was. */
+    /** Returns the first verified entry, or null if there is none. */
     public @Nullable AuditEntry first() {
         return first;
     }
 
-    /** Returns the last entry that was checked and fitted. */
-    public @Nullable AuditEntry newest() {
-        return newest;
+    /** Returns the last verified entry, or null if there is none. */
+    public @Nullable AuditEntry last() {
+        return last;
     }
 }

@@ -9,22 +9,22 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Makes ids from the request that asks for them, so that the same request through another manager is the same command
- * and gets the first one's answer.
+ * Derives node and token IDs from the request ID, so that a retry through another manager produces the same command and
+ * gets the original outcome.
  */
 final class DerivedIds {
     private DerivedIds() {}
 
-    static NodeId node(ClusterId cluster, String asker, RequestId request) {
-        return NodeId.of(bits("node", cluster, asker, request));
+    static NodeId node(ClusterId cluster, String requester, RequestId request) {
+        return NodeId.of(hash("node", cluster, requester, request));
     }
 
-    static TokenId token(ClusterId cluster, String asker, RequestId request) {
-        return TokenId.of(bits("token", cluster, asker, request));
+    static TokenId token(ClusterId cluster, String requester, RequestId request) {
+        return TokenId.of(hash("token", cluster, requester, request));
     }
 
-    private static long bits(String kind, ClusterId cluster, String asker, RequestId request) {
-        String text = kind + '\n' + cluster + '\n' + asker + '\n' + request;
+    private static long hash(String kind, ClusterId cluster, String requester, RequestId request) {
+        String text = kind + '\n' + cluster + '\n' + requester + '\n' + request;
         return ByteBuffer.wrap(
                         Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).toArray())
                 .getLong();

@@ -55,68 +55,69 @@ import org.bouncycastle.math.ec.rfc7748.X25519;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits devices, sets up their gateways, and gives those their secrets. A refusal completes a stage exceptionally with
- * {@link RejectedException}. Thread-safe.
+ * Adds devices (WireGuard clients without an agent), configures their gateways and gives the gateways their keys.
+ * Rejected requests fail with {@link RejectedException}. Thread-safe.
  */
 public final class DeviceAdmission {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
-    private final RefusalLedger refusals;
+    private final RefusalLedger rejections;
     private final Presence presence;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey gives the key that opens the secrets of a view */
+    /** @param sealingKey returns the sealing key for a view */
     public DeviceAdmission(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
-            RefusalLedger refusals,
+            RefusalLedger rejections,
             Presence presence,
             Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.keyring = keyring;
-        this.refusals = refusals;
+        this.rejections = rejections;
         this.presence = presence;
         this.sealingKey = sealingKey;
     }
 
-    /** Adds a device for an operator. A repeat with the same request id and key gets the same device. */
-    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, NewDevice wish, PublicKey key) {
-        return provideGateways(Boolean.TRUE.equals(wish.exit()))
-                .thenCompose(view -> admit(view, actor, request, null, wish, key));
+    /** Adds a device on behalf of an operator. A retry with the same request ID and key returns the same device. */
+    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, NewDevice spec, PublicKey key) {
+        return ensureGateways(Boolean.TRUE.equals(spec.exit()))
+                .thenCompose(view -> admit(view, actor, request, null, spec, key));
     }
 
     /**
-     * Adds a device for the holder of a token. Refusals are counted and stay out of the log, since anybody may ask.
+     * Adds a device that presents a join token. Rejections are counted rather than written to the Raft log, because any
+     * client can cause them.
      *
-     * @param from the network address of the one who asks, for the audit chain
+     * @param remoteAddress the client's network address, for the audit log
      */
-    public CompletionStage<DeviceConfig> join(DeviceJoin join, RequestId request, PublicKey key, String from) {
-        JoinTokens.Checked checked = keyring.tokens().verify(join.token());
-        if (checked instanceof JoinTokens.Checked.Refused refused) {
-            refusals.record("join", refused.rejection().reason(), from);
-            return CompletableFuture.failedStage(new RejectedException(refused.rejection()));
+    public CompletionStage<DeviceConfig> join(DeviceJoin join, RequestId request, PublicKey key, String remoteAddress) {
+        JoinTokens.Checked verification = keyring.tokens().verify(join.token());
+        if (verification instanceof JoinTokens.Checked.Refused invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            return CompletableFuture.failedStage(new RejectedException(invalid.rejection()));
         }
-        TokenId token = ((JoinTokens.Checked.Genuine) checked).token().id();
-        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), from);
+        TokenId token = ((JoinTokens.Checked.Genuine) verification).token().id();
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress);
         return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
     }
 
     /**
-     * Makes the managers gateways if the cluster never had any, and returns the state after that.
+     * Makes the managers gateways if the cluster has never had any, and returns the resulting view.
      *
-     * @param exit whether they have to be exit nodes
+     * @param exit whether the gateways must be exit nodes
      */
-    public CompletionStage<FabricView> provideGateways(boolean exit) {
+    public CompletionStage<FabricView> ensureGateways(boolean exit) {
         return fabric.freshView().thenCompose(view -> {
-            if (shared(view) != null) {
+            if (gatewaySettings(view) != null) {
                 return CompletableFuture.completedStage(view);
             }
-            InternalCommand.SetGateways first = command(view, new NewGateways(null, null, null, null));
-            requireExit(exit, first.nodes().stream().flatMap(id -> view.node(id).stream()));
-            return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), first)
+            InternalCommand.SetGateways initial = setGatewaysCommand(view, new NewGateways(null, null, null, null));
+            requireExitNodes(exit, initial.nodes().stream().flatMap(id -> view.node(id).stream()));
+            return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
                     .thenApply(outcome -> {
-                        // Another manager may have been faster.
-                        if (shared(fabric.view()) == null) {
+                        // Another manager may have configured the gateways concurrently.
+                        if (gatewaySettings(fabric.view()) == null) {
                             outcome.orThrow();
                         }
                         return fabric.view();
@@ -125,42 +126,42 @@ public final class DeviceAdmission {
     }
 
     private CompletionStage<DeviceConfig> admit(
-            FabricView view, Actor actor, RequestId request, @Nullable TokenId token, NewDevice wish, PublicKey key) {
+            FabricView view, Actor actor, RequestId request, @Nullable TokenId token, NewDevice spec, PublicKey key) {
         NodeId id = DerivedIds.node(keyring.cluster(), actor.id(), request);
-        boolean exit = Boolean.TRUE.equals(wish.exit());
+        boolean exit = Boolean.TRUE.equals(spec.exit());
         if (view.node(id).isPresent()) {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
-        Bytes preshared = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(Sealer.generateKey()) : null;
+        Bytes presharedKey = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(Sealer.generateKey()) : null;
         DeviceSpec device = new DeviceSpec(
                 id,
-                wish.name(),
+                spec.name(),
                 key,
                 List.of(),
-                new TreeSet<>(Objects.requireNonNullElse(wish.tags(), List.<String>of())),
-                Objects.requireNonNullElse(wish.routes(), List.of()),
-                Boolean.TRUE.equals(wish.sameSite()),
-                wish.ttlSeconds() == null ? null : Duration.ofSeconds(wish.ttlSeconds()),
-                seal(view, DeviceRules.secretOf(id), preshared));
+                new TreeSet<>(Objects.requireNonNullElse(spec.tags(), List.<String>of())),
+                Objects.requireNonNullElse(spec.routes(), List.of()),
+                Boolean.TRUE.equals(spec.sameSite()),
+                spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
+                seal(view, DeviceRules.secretOf(id), presharedKey));
         Command command = new InternalCommand.AddDevice(
                 token, device, view.sealingKeyState().generation());
-        // The asker's own id stays out of the audit chain: a repeat with it gets the pre-shared key.
-        RequestId recorded = new RequestId("device:" + id);
-        return fabric.rehearse(actor, recorded, command)
-                .thenCompose(foreseen -> {
-                    if (token != null && foreseen instanceof Outcome.Rejected rejected) {
-                        refusals.record("join", rejected.rejection().reason(), actor.from());
+        // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
+        RequestId derivedRequestId = new RequestId("device:" + id);
+        return fabric.rehearse(actor, derivedRequestId, command)
+                .thenCompose(dryRun -> {
+                    if (token != null && dryRun instanceof Outcome.Rejected rejected) {
+                        rejections.record("join", rejected.rejection().reason(), actor.from());
                         throw new RejectedException(rejected.rejection());
                     }
-                    requireExit(exit, gateways(view).stream());
-                    return fabric.submitOrRecall(actor, recorded, now -> command);
+                    requireExitNodes(exit, gateways(view).stream());
+                    return fabric.submitOrRecall(actor, derivedRequestId, latest -> command);
                 })
                 .thenApply(Outcome::orThrow)
                 .thenApply(accepted -> config(fabric.view(), id, key, exit));
     }
 
-    private static void requireExit(boolean exit, Stream<Node> gateways) {
-        gateways.filter(node -> exit && node.routing().approved().stream().noneMatch(network -> network.length() == 0))
+    private static void requireExitNodes(boolean exit, Stream<Node> gateways) {
+        gateways.filter(node -> exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0))
                 .findFirst()
                 .ifPresent(node -> {
                     throw invalid("gateway " + node.name()
@@ -174,9 +175,9 @@ public final class DeviceAdmission {
             throw ReplicatedFabric.reused();
         }
         Cluster cluster = view.cluster().orElseThrow();
-        List<Prefix> allowed = exit
+        List<Prefix> allowedIps = exit
                 ? List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"))
-                : Prefix.outermost(Stream.concat(cluster.pools().stream(), sites(view, device))
+                : Prefix.outermost(Stream.concat(cluster.pools().stream(), remoteSubnets(view, device))
                         .toList());
         return new DeviceConfig(
                 id,
@@ -184,58 +185,59 @@ public final class DeviceAdmission {
                 device.addresses(),
                 cluster.dns().domain(),
                 Objects.requireNonNull(cluster.gateways()),
-                open(view, DeviceRules.secretOf(id)),
-                allowed);
+                unseal(view, DeviceRules.secretOf(id)),
+                allowedIps);
     }
 
     /**
-     * Returns the networks behind other nodes. One that holds a gateway is left out: it would lead the tunnel into
-     * itself.
+     * Returns the subnet routes of other nodes. Excludes subnets that contain a gateway's endpoint, which would route
+     * the tunnel through itself.
      */
-    private static Stream<Prefix> sites(FabricView view, Node device) {
-        List<Prefix> near = new ArrayList<>(device.routing().approved());
+    private static Stream<Prefix> remoteSubnets(FabricView view, Node device) {
+        List<Prefix> excluded = new ArrayList<>(device.routing().approved());
         gateways(view)
-                .forEach(gateway -> gateway.endpoints().addresses().forEach(address -> near.add(address.toPrefix())));
+                .forEach(gateway ->
+                        gateway.endpoints().addresses().forEach(address -> excluded.add(address.toPrefix())));
         return view.routers().stream()
                 .flatMap(router -> router.routing().approved().stream())
-                .filter(network -> network.length() > 0 && near.stream().noneMatch(network::overlaps));
+                .filter(subnet -> subnet.length() > 0 && excluded.stream().noneMatch(subnet::overlaps));
     }
 
-    /** Changes the gateways. A repeat under the same request id makes no other key. */
-    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, NewGateways wish) {
-        return change(actor, request, wish, view -> command(view, wish));
+    /** Updates the gateway configuration. A retry with the same request ID does not generate another key. */
+    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, NewGateways spec) {
+        return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
-    /** Lets the gateways take the place of a WireGuard server. Peers that are devices already are passed over. */
+    /** Imports an existing WireGuard server, which the gateways replace. Skips peers that are already devices. */
     public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImport server) {
-        return change(actor, request, server, view -> {
-            List<Node> nodes = chosen(view, server.gateways());
-            requireExit(server.exit(), nodes.stream());
-            GatewaySettings shared =
-                    settings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses());
-            GatewaySettings before = shared(view);
-            boolean again = before != null && before.key().equals(shared.key());
-            Set<PublicKey> known = view.nodes().stream()
-                    .filter(node -> again && node.isDevice())
+        return updateGateways(actor, request, server, view -> {
+            List<Node> nodes = selectGateways(view, server.gateways());
+            requireExitNodes(server.exit(), nodes.stream());
+            GatewaySettings settings =
+                    mergeSettings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses());
+            GatewaySettings current = gatewaySettings(view);
+            boolean reimport = current != null && current.key().equals(settings.key());
+            Set<PublicKey> existingKeys = view.nodes().stream()
+                    .filter(node -> reimport && node.isDevice())
                     .map(node -> node.keys().main())
                     .collect(Collectors.toSet());
             List<Prefix> pools = view.cluster().orElseThrow().pools();
             return new InternalCommand.SetGateways(
-                    shared,
+                    settings,
                     nodes.stream().map(Node::id).toList(),
                     view.sealingKeyState().generation(),
                     seal(view, DeviceRules.SECRET, server.privateKey()),
                     server.pools().stream()
-                            .filter(pool -> pools.stream().noneMatch(ours -> ours.contains(pool)))
+                            .filter(pool -> pools.stream().noneMatch(existing -> existing.contains(pool)))
                             .toList(),
                     server.peers().stream()
-                            .filter(peer -> !known.contains(peer.publicKey()))
-                            .map(peer -> imported(view, request, peer))
+                            .filter(peer -> !existingKeys.contains(peer.publicKey()))
+                            .map(peer -> toDevice(view, request, peer))
                             .toList());
         });
     }
 
-    private DeviceSpec imported(FabricView view, RequestId request, ImportedPeer peer) {
+    private DeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
         NodeId id = DerivedIds.node(keyring.cluster(), peer.publicKey().toString(), request);
         return new DeviceSpec(
                 id,
@@ -249,10 +251,10 @@ public final class DeviceAdmission {
                 seal(view, DeviceRules.secretOf(id), peer.presharedKey()));
     }
 
-    private CompletionStage<GatewayList> change(
-            Actor actor, RequestId request, Record wish, Function<FabricView, Command> command) {
-        // Sealed secrets differ each time, so a repeat is known by its wish and not by its command.
-        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Records.write(wish));
+    private CompletionStage<GatewayList> updateGateways(
+            Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
+        // Sealing is randomized, so a retry is identified by the request body rather than by the command.
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Records.write(spec));
         return fabric.submitOrRecall(actor, new RequestId("gateways:" + hash.hex()), view -> {
                     try {
                         return command.apply(view);
@@ -264,29 +266,30 @@ public final class DeviceAdmission {
                 .thenApply(accepted -> list(fabric.view()));
     }
 
-    private InternalCommand.SetGateways command(FabricView view, NewGateways wish) {
-        GatewaySettings before = shared(view);
-        List<Node> nodes = chosen(view, wish);
-        Bytes fresh = Bytes.of(Sealer.generateKey());
-        PublicKey kept = before == null || Boolean.TRUE.equals(wish.newKey()) ? null : before.key();
+    private InternalCommand.SetGateways setGatewaysCommand(FabricView view, NewGateways spec) {
+        GatewaySettings current = gatewaySettings(view);
+        List<Node> nodes = selectGateways(view, spec);
+        Bytes generatedKey = Bytes.of(Sealer.generateKey());
+        PublicKey retainedKey = current == null || Boolean.TRUE.equals(spec.newKey()) ? null : current.key();
         return new InternalCommand.SetGateways(
-                settings(view, wish, nodes, kept == null ? publicKey(fresh) : kept, List.of()),
+                mergeSettings(
+                        view, spec, nodes, retainedKey == null ? publicKey(generatedKey) : retainedKey, List.of()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
-                kept == null ? seal(view, DeviceRules.SECRET, fresh) : null,
+                retainedKey == null ? seal(view, DeviceRules.SECRET, generatedKey) : null,
                 List.of(),
                 List.of());
     }
 
-    private List<Node> chosen(FabricView view, NewGateways wish) {
-        List<String> named = wish.nodes();
-        if (named != null) {
-            return named.stream()
+    private List<Node> selectGateways(FabricView view, NewGateways spec) {
+        List<String> names = spec.nodes();
+        if (names != null) {
+            return names.stream()
                     .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(new NodeName(name)))
                             .orElseThrow(() -> invalid("a gateway is no node of this cluster; see 'fabric node list'")))
                     .toList();
         }
-        return shared(view) != null
+        return gatewaySettings(view) != null
                 ? gateways(view)
                 : view.managers().stream()
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
@@ -294,11 +297,11 @@ public final class DeviceAdmission {
                         .toList();
     }
 
-    private static GatewaySettings settings(
-            FabricView view, NewGateways wish, List<Node> nodes, PublicKey key, List<Address> addresses) {
-        GatewaySettings before = shared(view);
-        String host = Optional.ofNullable(wish.host())
-                .or(() -> Optional.ofNullable(before).map(GatewaySettings::host))
+    private static GatewaySettings mergeSettings(
+            FabricView view, NewGateways spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+        GatewaySettings current = gatewaySettings(view);
+        String host = Optional.ofNullable(spec.host())
+                .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))
                 .or(() -> nodes.stream()
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
@@ -307,31 +310,32 @@ public final class DeviceAdmission {
         return new GatewaySettings(
                 key,
                 host,
-                Objects.requireNonNullElse(wish.port(), before == null ? GatewaySettings.DEFAULT_PORT : before.port()),
+                Objects.requireNonNullElse(
+                        spec.port(), current == null ? GatewaySettings.DEFAULT_PORT : current.port()),
                 addresses);
     }
 
-    /** Returns the gateways of a state. */
+    /** Returns the gateways in a view. */
     public static GatewayList list(FabricView view) {
-        return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), shared(view));
+        return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
     }
 
     /**
-     * Returns the secrets for a node; empty unless it is a gateway.
+     * Returns a gateway's private key and device PSKs, or empty if the node is not a gateway.
      *
-     * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot open the cluster's secrets now
+     * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
      */
     public Optional<GatewayKeys> keysFor(NodeId gateway) {
         FabricView view = fabric.view();
         return view.node(gateway)
                 .filter(node -> node.isActive() && node.isGateway())
                 .map(node -> new GatewayKeys(
-                        Objects.requireNonNull(open(view, DeviceRules.SECRET)),
-                        Objects.requireNonNull(shared(view)).port(),
+                        Objects.requireNonNull(unseal(view, DeviceRules.SECRET)),
+                        Objects.requireNonNull(gatewaySettings(view)).port(),
                         view.nodes().stream()
                                 .filter(Node::isDevice)
                                 .map(device ->
-                                        new DeviceKey(device.id(), open(view, DeviceRules.secretOf(device.id()))))
+                                        new DeviceKey(device.id(), unseal(view, DeviceRules.secretOf(device.id()))))
                                 .toList()));
     }
 
@@ -339,7 +343,7 @@ public final class DeviceAdmission {
         return view.routers().stream().filter(Node::isGateway).toList();
     }
 
-    private static @Nullable GatewaySettings shared(FabricView view) {
+    private static @Nullable GatewaySettings gatewaySettings(FabricView view) {
         return view.cluster().map(Cluster::gateways).orElse(null);
     }
 
@@ -353,7 +357,7 @@ public final class DeviceAdmission {
         return secret == null ? null : sealer(view).seal(name, secret.toArray());
     }
 
-    private @Nullable Bytes open(FabricView view, String name) {
+    private @Nullable Bytes unseal(FabricView view, String name) {
         return view.sealedSecret(name)
                 .map(ciphertext -> Bytes.of(sealer(view).open(name, ciphertext)))
                 .orElse(null);

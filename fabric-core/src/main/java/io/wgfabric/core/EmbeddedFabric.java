@@ -29,8 +29,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A fabric inside an application: tokens, addresses, membership, configuration and audit, with no HTTP and no root.
- * Thread-safe.
+ * The entry point for embedding a fabric in an application: join tokens, addresses, membership, netmaps and the audit
+ * log, without HTTP or root privileges. Thread-safe.
  */
 public final class EmbeddedFabric implements AutoCloseable {
     private static final long RETRY_NANOS = 50_000_000;
@@ -38,21 +38,24 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RefusalLedger refusals;
+    private final RefusalLedger rejections;
     private final TokenIssuer tokens;
-    private final Admission admission;
+    private final NodeAdmission admission;
 
-    /** Puts a fabric together from the parts of a manager. Applications get theirs from that manager, or from {@link #inMemory}. */
+    /**
+     * Assembles a fabric from a manager's components. Applications obtain an instance from the manager or from
+     * {@link #inMemory}.
+     */
     public EmbeddedFabric(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RefusalLedger refusals,
-            Admission admission) {
+            RefusalLedger rejections,
+            NodeAdmission admission) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.netmaps = netmaps;
-        this.refusals = refusals;
+        this.rejections = rejections;
         this.admission = admission;
         tokens = new TokenIssuer(fabric, keyring);
     }
@@ -61,42 +64,40 @@ public final class EmbeddedFabric implements AutoCloseable {
         Sealer sealer = new Sealer(sealingKey.toArray());
         ClusterKeyring keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RefusalLedger refusals = new RefusalLedger();
+        RefusalLedger rejections = new RefusalLedger();
         return new EmbeddedFabric(
                 fabric,
                 keyring,
                 netmaps,
-                refusals,
-                new Admission(fabric, keyring, netmaps, refusals, view -> sealingKey, fabric.clock(), node -> false));
+                rejections,
+                new NodeAdmission(
+                        fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false));
     }
 
-    /** Makes a new fabric that lives as long as this process. */
+    /** Creates an in-memory fabric whose state is lost when the process exits. */
     public static EmbeddedFabric inMemory(List<Prefix> pools) {
         return inMemory(pools, InstantSource.system());
     }
 
-    /**
-     * Makes a new fabric that lives as long as this process, with a clock of the caller's, such as one that a test
-     * sets.
-     */
+    /** Creates an in-memory fabric that uses the given clock, such as a fake clock in a test. */
     public static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
         return open(new InProcessLog(), pools, Bytes.of(Sealer.generateKey()), clock);
     }
 
     /**
-     * Opens the fabric on a log of your own; makes a new one if nobody has founded one on it. It blocks until the log has decided,
-     * and where the fabric is on other members, until it has come from them.
+     * Opens the fabric stored in a caller-supplied log, bootstrapping a cluster if there is none. Blocks until the
+     * bootstrap commits or the existing state has been replicated from other members.
      *
-     * @param pools the address pools of a new fabric; not looked at if there is one already
-     * @param sealingKey 32 bytes that open the fabric's secrets; keep them apart from the log
-     * @throws io.wgfabric.api.RejectedException if the pools cannot be
-     * @throws io.wgfabric.core.crypto.CryptoException if it is not the sealing key of the fabric on this log
-     * @throws LogException if no majority of the log's members answers within {@link ReplicatedFabric#TIMEOUT}
+     * @param pools the address pools of a new cluster; ignored if one exists
+     * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
+     * @throws io.wgfabric.api.RejectedException if the pools are invalid
+     * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
+     * @throws LogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
      */
     public static EmbeddedFabric open(Log log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
         try {
-            if (isNew(fabric)) {
+            if (needsBootstrap(fabric)) {
                 bootstrap(fabric, pools, sealingKey, clock);
             }
             return of(fabric, sealingKey);
@@ -107,18 +108,19 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Whether nobody has founded a fabric on the log. The other members are asked too: one that has just been started
-     * has nothing yet, and needs a moment to meet them.
+     * Returns whether the log has no cluster yet. Confirms this with a quorum, retrying because a member that has just
+     * started is empty and needs time to connect.
      */
-    private static boolean isNew(Fabric fabric) {
-        long end = System.nanoTime() + ReplicatedFabric.TIMEOUT.toNanos();
+    private static boolean needsBootstrap(Fabric fabric) {
+        long deadline = System.nanoTime() + ReplicatedFabric.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
             try {
                 return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
             } catch (CompletionException e) {
-                boolean alone = e.getCause() instanceof LogException refused && refused.isWithoutMajority();
-                if (!alone || Thread.currentThread().isInterrupted() || System.nanoTime() - end > 0) {
-                    throw cause(e);
+                boolean noQuorum =
+                        e.getCause() instanceof LogException logException && logException.isWithoutMajority();
+                if (!noQuorum || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
+                    throw unwrap(e);
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
@@ -126,29 +128,30 @@ public final class EmbeddedFabric implements AutoCloseable {
         return false;
     }
 
-    private static RuntimeException cause(CompletionException e) {
+    private static RuntimeException unwrap(CompletionException e) {
         return e.getCause() instanceof RuntimeException cause ? cause : e;
     }
 
     private static void bootstrap(Fabric fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ClusterId cluster = ClusterId.of(new SecureRandom().nextLong());
-        OperatorCredential nobody = OperatorCredential.generate();
-        Operator admin = new Operator(nobody.id(), "application", Operator.AccessLevel.ADMIN, nobody.hash());
+        OperatorCredential unusedCredential = OperatorCredential.generate();
+        Operator admin =
+                new Operator(unusedCredential.id(), "application", Operator.AccessLevel.ADMIN, unusedCredential.hash());
         try {
-            Outcome founded = fabric.submit(
+            Outcome outcome = fabric.submit(
                             Actor.system("bootstrap"),
                             new RequestId("bootstrap:" + cluster),
                             ClusterKeyring.bootstrap(
                                     cluster, pools, new Sealer(sealingKey.toArray()), admin, clock.instant()))
                     .toCompletableFuture()
                     .join();
-            if (founded instanceof Outcome.Rejected rejected
+            if (outcome instanceof Outcome.Rejected rejected
                     && rejected.rejection().reason() == Rejection.Reason.ALREADY_BOOTSTRAPPED) {
-                // Another member was faster, and its fabric is here by now.
+                // Another member bootstrapped first, and its cluster has been replicated here.
                 return;
             }
-            founded.orThrow();
-            // Other members that are there already must have the same version; later the application decides.
+            outcome.orThrow();
+            // Existing members must run the same version. Later feature level changes are up to the application.
             fabric.submit(
                             Actor.system("bootstrap"),
                             new RequestId("level:" + cluster),
@@ -157,17 +160,17 @@ public final class EmbeddedFabric implements AutoCloseable {
                     .join()
                     .orThrow();
         } catch (CompletionException e) {
-            throw cause(e);
+            throw unwrap(e);
         }
     }
 
-    /** Returns the fabric itself: commands, views and events. */
+    /** Returns the underlying fabric, which provides commands, views and events. */
     public Fabric fabric() {
         return fabric;
     }
 
     /**
-     * Returns the tenant of this name; it comes into being with its first token.
+     * Returns the tenant with this name. The tenant is created when its first token is issued.
      *
      * @throws IllegalArgumentException unless the name is 1 to 56 characters of {@code A-Z a-z 0-9 . _ -}
      */
@@ -175,11 +178,11 @@ public final class EmbeddedFabric implements AutoCloseable {
         return new Tenant(fabric, tokens, name);
     }
 
-    /** Asks the application's rights about changes from now on. Refusals are counted in {@link #refusals}. */
-    public void ask(Authorizer rights) {
-        fabric.ask(attempt -> rights.allow(attempt).thenApply(allowed -> {
+    /** Sets the authorizer that can veto subsequent changes. Denials are counted in {@link #rejections}. */
+    public void setAuthorizer(Authorizer authorizer) {
+        fabric.ask(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
-                refusals.record(
+                rejections.record(
                         attempt.action(),
                         Rejection.Reason.NOT_ALLOWED,
                         attempt.actor().from());
@@ -188,17 +191,17 @@ public final class EmbeddedFabric implements AutoCloseable {
         }));
     }
 
-    /** Returns the issuer that issues join tokens. */
+    /** Returns the join token issuer. */
     public TokenIssuer tokens() {
         return tokens;
     }
 
-    /** Returns the admission of nodes that join with a token. */
-    public Admission admission() {
+    /** Returns the service that admits nodes with a join token. */
+    public NodeAdmission admission() {
         return admission;
     }
 
-    /** Returns the publisher of the signed configuration that nodes get. */
+    /** Returns the publisher of signed netmaps. */
     public NetmapPublisher netmaps() {
         return netmaps;
     }
@@ -208,11 +211,11 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Returns the counts of what was refused before it became a command; {@link RefusalLedger#flush} puts them into the
-     * audit chain.
+     * Returns the counters of requests that were rejected before they became commands. {@link RefusalLedger#flush}
+     * writes them to the audit log.
      */
-    public RefusalLedger refusals() {
-        return refusals;
+    public RefusalLedger rejections() {
+        return rejections;
     }
 
     @Override

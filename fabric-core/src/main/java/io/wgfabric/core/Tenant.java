@@ -16,9 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A tenant is a group of peers that reach each other, and neither see nor reach those of another tenant. Its first token
- * turns the fabric to the topology of hubs, and adds a rule for it to the access policy; as with every policy, what no
- * rule opens is closed from then on. So a fabric has at most {@link Limits#MAX_POLICY_RULES} tenants. Thread-safe.
+ * A group of peers that can reach each other but can neither see nor reach the peers of other tenants. Thread-safe.
+ *
+ * <p>Issuing a tenant's first token switches the cluster to the hub-and-spoke topology and adds a rule to the access
+ * policy; from then on, traffic that no rule allows is denied. A cluster therefore has at most
+ * {@link Limits#MAX_POLICY_RULES} tenants.
  */
 public final class Tenant {
     private final Fabric fabric;
@@ -34,38 +36,38 @@ public final class Tenant {
         tag = TenantRules.PREFIX + name;
     }
 
-    /** Returns the tag of its tokens and nodes, {@code tenant:NAME}; access rules of your own can name it. */
+    /** Returns the tag on this tenant's tokens and nodes, {@code tenant:NAME}, for use in custom ACL rules. */
     public String tag() {
         return tag;
     }
 
     /**
-     * Issues a token whose nodes belong to this tenant; otherwise like {@link TokenIssuer#issue}.
+     * Issues a join token whose nodes belong to this tenant. See {@link TokenIssuer#issue}.
      *
-     * @throws IllegalArgumentException if the token is not for peers, since all nodes know of managers and devices, or if
-     *     it has the tag of a tenant
+     * @throws IllegalArgumentException if the token has a tenant tag or is not for peers (managers and devices are
+     *     visible to all nodes)
      */
-    public CompletionStage<TokenIssuer.Issued> issue(Actor actor, RequestId request, NewToken wish) {
-        if (!wish.role().equals(Role.PEER.text())
-                || (wish.tags() != null
-                        && wish.tags().stream().anyMatch(each -> each.startsWith(TenantRules.PREFIX)))) {
+    public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, NewToken spec) {
+        if (!spec.role().equals(Role.PEER.text())
+                || (spec.tags() != null
+                        && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantRules.PREFIX)))) {
             throw new IllegalArgumentException(
                     "the token of a tenant is for peers, and gets that tenant's tag by itself");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantRules.has(view.cluster().orElseThrow(), tag)
                         ? CompletableFuture.completedFuture(null)
-                        : add(actor))
-                .thenCompose(apart -> tokens.issue(actor, request, wish.withTag(tag)));
+                        : create(actor))
+                .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag)));
     }
 
-    /** The command changes nothing when it is repeated, so any request id will do. */
-    private CompletionStage<Void> add(Actor actor) {
+    /** Creates the tenant. The command is idempotent, so a random request ID is safe. */
+    private CompletionStage<Void> create(Actor actor) {
         return fabric.submit(actor, new RequestId("tenant:" + UUID.randomUUID()), new InternalCommand.AddTenant(tag))
                 .thenAccept(Outcome::orThrow);
     }
 
-    /** Returns its nodes in the order of their ids, as this process knows them. */
+    /** Returns this tenant's nodes from the local replica, sorted by ID. */
     public List<Node> nodes() {
         return fabric.view().nodes().stream()
                 .filter(node -> node.tags().contains(tag))

@@ -22,8 +22,12 @@ import java.util.concurrent.CompletionStage;
 /** Issues join tokens to operators and applications. Thread-safe. */
 public final class TokenIssuer {
 
-    /** @param text the token to hand out; it is not kept and cannot be shown again */
-    public record Issued(Token token, String text) {
+    /**
+     * A newly issued join token.
+     *
+     * @param text the secret token string; it is not stored and cannot be retrieved again
+     */
+    public record IssuedToken(Token token, String text) {
         @Override
         public String toString() {
             return "Issued[" + token.id() + "]";
@@ -39,13 +43,13 @@ public final class TokenIssuer {
     }
 
     /**
-     * Issues a token, or completes exceptionally with {@link io.wgfabric.api.RejectedException} if the wish is refused.
+     * Issues a join token. The stage fails with {@link io.wgfabric.api.RejectedException} if the request is rejected.
      */
-    public CompletionStage<Issued> issue(Actor actor, RequestId request, NewToken wish) {
+    public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, NewToken spec) {
         TokenId id = DerivedIds.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
         try {
-            command = wish.command(id);
+            command = spec.command(id);
         } catch (RejectedException e) {
             return CompletableFuture.failedStage(e);
         }
@@ -55,7 +59,7 @@ public final class TokenIssuer {
                             outcome.orThrow();
                             FabricView view = fabric.view();
                             Token token = view.token(id).orElseThrow();
-                            return new Issued(token, sign(view, token));
+                            return new IssuedToken(token, sign(view, token));
                         },
                         fabric.workers());
     }

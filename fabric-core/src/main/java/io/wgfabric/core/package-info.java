@@ -1,4 +1,4 @@
-/** The fabric as an application embeds it: tokens, admission, and the check of an exported audit chain. */
+/** The embedding API: join tokens, node admission and verification of exported audit logs. */
 @NullMarked
 package io.wgfabric.core;
 

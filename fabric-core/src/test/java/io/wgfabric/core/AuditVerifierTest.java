@@ -27,7 +27,7 @@ class AuditVerifierTest {
     private List<AuditEntry> entries = List.of();
 
     @BeforeEach
-    void makeEntries() {
+    void createEntries() {
         embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
         for (int i = 0; i < 4; i++) {
             embedded.fabric()
@@ -46,36 +46,33 @@ class AuditVerifierTest {
         embedded.close();
     }
 
-    /**
-     * Returns the message about the first entry that does not fit; each entry says that it follows the one before it in
-     * the list.
-     */
-    private static @Nullable String fault(Bytes start, List<AuditEntry> list) {
+    /** Verifies the entries as a chain in list order and returns the first error, or null. */
+    private static @Nullable String firstError(Bytes start, List<AuditEntry> list) {
         AuditVerifier verifier = new AuditVerifier();
-        Bytes before = start;
+        Bytes previousHash = start;
         for (AuditEntry entry : list) {
-            String fault = verifier.check(before, entry);
-            if (fault != null) {
-                return fault;
+            String error = verifier.check(previousHash, entry);
+            if (error != null) {
+                return error;
             }
-            before = entry.hash();
+            previousHash = entry.hash();
         }
         return null;
     }
 
     @Test
-    void wholeChainFits() {
-        assertNull(fault(AuditChain.START, entries));
+    void acceptsIntactChain() {
+        assertNull(firstError(AuditChain.START, entries));
         assertTrue(entries.size() >= 4);
     }
 
     @Test
-    void chainMayBeginWhereOlderEntriesWereDropped() {
-        assertNull(fault(entries.get(0).hash(), entries.subList(1, entries.size())));
+    void acceptsChainWithTruncatedStart() {
+        assertNull(firstError(entries.get(0).hash(), entries.subList(1, entries.size())));
     }
 
     @Test
-    void changedEntryIsNamed() {
+    void reportsModifiedEntry() {
         AuditEntry e = entries.get(1);
         AuditEntry changed = new AuditEntry(
                 e.number(),
@@ -92,28 +89,28 @@ class AuditVerifierTest {
         List<AuditEntry> altered = new ArrayList<>(entries);
         altered.set(1, changed);
 
-        String fault = told(fault(AuditChain.START, altered));
-        assertTrue(fault.startsWith("entry 2 was changed"), fault);
+        String error = nonNull(firstError(AuditChain.START, altered));
+        assertTrue(error.startsWith("entry 2 was changed"), error);
     }
 
     @Test
-    void missingEntryIsNamed() {
+    void reportsMissingEntry() {
         List<AuditEntry> gap = new ArrayList<>(entries);
         gap.remove(2);
 
-        assertEquals("entry 4 follows entry 2: there is a gap", fault(AuditChain.START, gap));
+        assertEquals("entry 4 follows entry 2: there is a gap", firstError(AuditChain.START, gap));
     }
 
     @Test
-    void entryThatNamesAnotherBeforeItIsRefused() {
+    void rejectsEntryWithWrongPreviousHash() {
         AuditVerifier verifier = new AuditVerifier();
 
         assertNull(verifier.check(AuditChain.START, entries.get(0)));
-        String fault = told(verifier.check(AuditChain.START, entries.get(1)));
-        assertTrue(fault.startsWith("entry 2 does not follow entry 1"), fault);
+        String error = nonNull(verifier.check(AuditChain.START, entries.get(1)));
+        assertTrue(error.startsWith("entry 2 does not follow entry 1"), error);
     }
 
-    private static String told(@Nullable String text) {
+    private static String nonNull(@Nullable String text) {
         assertNotNull(text);
         return String.valueOf(text);
     }

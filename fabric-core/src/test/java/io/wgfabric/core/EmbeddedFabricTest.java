@@ -51,7 +51,7 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the library as an application uses it: tokens, joins, signed configuration, rotation, in one process. */
+/** Tests the embedded library in one process: tokens, joins, signed netmaps and key rotation. */
 class EmbeddedFabricTest {
     private static final Actor APPLICATION = Actor.application("test");
 
@@ -64,7 +64,7 @@ class EmbeddedFabricTest {
         fabric.close();
     }
 
-    private TokenIssuer.Issued token(int uses) {
+    private TokenIssuer.IssuedToken token(int uses) {
         return fabric.tokens()
                 .issue(
                         APPLICATION,
@@ -104,24 +104,24 @@ class EmbeddedFabricTest {
     }
 
     @Test
-    void aNodeThatJoinsGetsAConfigurationThatItCanVerify() {
-        JoinAnswer answer = join(request(token(1).text(), "a", "j1"));
-        Netmap netmap = verifier().verify(Objects.requireNonNull(answer.netmap()));
+    void joinReturnsVerifiableNetmap() {
+        JoinAnswer response = join(request(token(1).text(), "a", "j1"));
+        Netmap netmap = verifier().verify(Objects.requireNonNull(response.netmap()));
         assertEquals(
-                answer.node().addresses(),
-                netmap.member(answer.node().id()).orElseThrow().addresses());
-        assertEquals(2, answer.node().addresses().size());
+                response.node().addresses(),
+                netmap.member(response.node().id()).orElseThrow().addresses());
+        assertEquals(2, response.node().addresses().size());
     }
 
     @Test
-    void aRepeatedJoinGetsTheSameNodeAndTakesNoSecondUse() {
+    void retriedJoinReturnsSameNodeWithoutConsumingToken() {
         JoinRequest request = request(token(1).text(), "a", "j1");
         assertEquals(join(request).node(), join(request).node());
     }
 
     @Test
-    void aBadCertificateRequestTakesNoUse() {
-        TokenIssuer.Issued token = token(1);
+    void invalidCsrDoesNotConsumeToken() {
+        TokenIssuer.IssuedToken token = token(1);
         JoinRequest good = request(token.text(), "a", "j1");
         JoinRequest bad = new JoinRequest(
                 good.request(),
@@ -144,7 +144,7 @@ class EmbeddedFabricTest {
     }
 
     @Test
-    void anAlteredOrForeignConfigurationIsNotBelieved() {
+    void rejectsModifiedOrForeignNetmap() {
         String netmap =
                 Objects.requireNonNull(join(request(token(1).text(), "a", "j1")).netmap());
         int middle = netmap.indexOf('.') + 20;
@@ -158,22 +158,22 @@ class EmbeddedFabricTest {
     }
 
     @Test
-    void aTokenMakesNoNewConfiguration() {
+    void issuingTokenDoesNotChangeNetmap() {
         String before = fabric.netmaps().signed(fabric.fabric().view()).orElseThrow();
         token(1);
         assertEquals(before, fabric.netmaps().signed(fabric.fabric().view()).orElseThrow());
     }
 
     @Test
-    void secretsInTheStateAreSealed() {
+    void stateContainsNoPlaintextPrivateKeys() {
         String state = new String(Codec.encode(((StateView) fabric.fabric().view()).state()), StandardCharsets.UTF_8);
         assertTrue(state.contains("authority-key"));
-        // Every PKCS #8 key begins with these bytes of DER, in Base64.
+        // The Base64 prefixes of DER-encoded PKCS #8 keys.
         assertFalse(state.contains("MIGHAgEA") || state.contains("MC4CAQAw") || state.contains("MEECAQAw"), state);
     }
 
     @Test
-    void twoFabricsShareNoKey() {
+    void separateFabricsHaveDistinctCasAndIds() {
         try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")))) {
             assertFalse(other.keyring().pin().equals(fabric.keyring().pin()));
             assertFalse(other.keyring().cluster().equals(fabric.keyring().cluster()));
@@ -181,62 +181,62 @@ class EmbeddedFabricTest {
     }
 
     @Test
-    void theConductorTakesARotationThroughItsPhases() {
+    void controllerAdvancesRotationThroughAllPhases() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
 
-        presence.heard(a.node().id(), settledAt(fabric.fabric().view().revision()));
-        conductor.tick();
+        presence.heard(a.node().id(), convergedAt(fabric.fabric().view().revision()));
+        controller.tick();
         now[0] = now[0].plus(Conductor.LINGER);
-        conductor.tick();
+        controller.tick();
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "one node has not moved its pairs yet");
 
-        settle(presence, conductor, now, a, b);
+        convergeAndTick(presence, controller, now, a, b);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
         publish(a, InterfaceSlot.MAIN);
-        settle(presence, conductor, now, a, b);
+        convergeAndTick(presence, controller, now, a, b);
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
-    void theConductorDoesNotWaitForWhoIsGone() {
+    void rotationSkipsSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        settle(presence, conductor, now, a);
+        convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "who was not heard of may still be there");
         now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
-        settle(presence, conductor, now, a);
+        convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** The pair of the two cannot move while one of them is away; all the others are not to wait for it. */
+    /** A tunnel cannot move while one of its nodes is offline, and that must not block the rotation. */
     @Test
-    void theConductorDoesNotWaitForThePairsOfWhoIsGone() {
+    void rotationIgnoresTunnelsToSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         Presence presence = new Presence(() -> now[0]);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
-        presence.heard(b.node().id(), settledAt(Revision.ZERO));
+        presence.heard(b.node().id(), convergedAt(Revision.ZERO));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        Revision moving = fabric.fabric().view().revision();
-        Heartbeat waits = new Heartbeat(
+        Revision moveRevision = fabric.fabric().view().revision();
+        Heartbeat waiting = new Heartbeat(
                 1,
-                moving,
+                moveRevision,
                 Revision.ZERO,
                 "test",
                 "test",
@@ -247,101 +247,101 @@ class EmbeddedFabricTest {
                 null,
                 List.of(b.node().id()),
                 null);
-        hear(presence, conductor, now, a, waits);
+        heartbeatAndTick(presence, controller, now, a, waiting);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "it is only just away");
         now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
-        hear(presence, conductor, now, a, waits);
+        heartbeatAndTick(presence, controller, now, a, waiting);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** One node that reports on purpose that it is not ready holds up one phase, and not each of every rotation. */
+    /** A malicious node that never reports convergence delays one phase, not every phase of every rotation. */
     @Test
-    void theConductorWaitsOnceForWhoNeverFollows() {
+    void rotationWaitsOnlyOnceForStraggler() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         Presence presence = new Presence(() -> now[0]);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
-        settle(presence, conductor, now, a);
+        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
         now[0] = now[0].plus(Conductor.PHASE_LIMIT);
-        presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
-        settle(presence, conductor, now, a);
-        conductor.tick();
+        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        convergeAndTick(presence, controller, now, a);
+        controller.tick();
         now[0] = now[0].plus(Conductor.LINGER);
-        conductor.tick();
+        controller.tick();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
 
         publish(a, InterfaceSlot.MAIN);
-        presence.heard(hostile.node().id(), settledAt(Revision.ZERO));
-        settle(presence, conductor, now, a);
+        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        convergeAndTick(presence, controller, now, a);
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
-    private static void hear(
-            Presence presence, Conductor conductor, Instant[] now, JoinAnswer node, Heartbeat heartbeat) {
+    private static void heartbeatAndTick(
+            Presence presence, Conductor controller, Instant[] now, JoinAnswer node, Heartbeat heartbeat) {
         presence.heard(node.node().id(), heartbeat);
-        conductor.tick();
+        controller.tick();
         now[0] = now[0].plus(Conductor.LINGER);
-        conductor.tick();
+        controller.tick();
     }
 
     @Test
-    void theConductorGivesUpTheRotationOfANodeThatIsGone() {
+    void abortsRotationOfOfflineNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
-        conductor.tick();
+        controller.tick();
         now[0] = now[0].plus(Presence.OFFLINE_AFTER);
-        conductor.tick();
+        controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
-    void theConductorGivesUpAPhaseThatTakesTooLong() {
+    void abortsRotationWhenPhaseTimesOut() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
-        conductor.tick();
+        controller.tick();
         now[0] = now[0].plus(Conductor.PHASE_LIMIT);
-        presence.heard(a.node().id(), settledAt(Revision.ZERO));
-        conductor.tick();
+        presence.heard(a.node().id(), convergedAt(Revision.ZERO));
+        controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
-    void theConductorRemovesAnEphemeralNodeThatHasGone() {
+    void removesOfflineEphemeralNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor conductor = new Conductor(fabric.fabric(), log(), presence, clock);
-        TokenIssuer.Issued token = fabric.tokens()
+        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        TokenIssuer.IssuedToken token = fabric.tokens()
                 .issue(
                         APPLICATION,
                         new RequestId("ephemeral"),
                         new NewToken("peer", null, 0, null, null, true, null, null, null))
                 .toCompletableFuture()
                 .join();
-        JoinAnswer stays = join(request(token.text(), "stays", "j1"));
-        JoinAnswer goes = join(request(token.text(), "goes", "j2"));
-        conductor.tick();
+        JoinAnswer online = join(request(token.text(), "stays", "j1"));
+        JoinAnswer offline = join(request(token.text(), "goes", "j2"));
+        controller.tick();
         now[0] = now[0].plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
-        presence.heard(stays.node().id(), settledAt(Revision.ZERO));
-        conductor.tick();
-        assertTrue(fabric.fabric().view().node(goes.node().id()).isPresent());
+        presence.heard(online.node().id(), convergedAt(Revision.ZERO));
+        controller.tick();
+        assertTrue(fabric.fabric().view().node(offline.node().id()).isPresent());
         now[0] = now[0].plusMillis(1);
-        conductor.tick();
-        assertTrue(fabric.fabric().view().node(goes.node().id()).isEmpty());
-        assertTrue(fabric.fabric().view().node(stays.node().id()).isPresent());
+        controller.tick();
+        assertTrue(fabric.fabric().view().node(offline.node().id()).isEmpty());
+        assertTrue(fabric.fabric().view().node(online.node().id()).isPresent());
     }
 
     private Log log() {
@@ -357,21 +357,21 @@ class EmbeddedFabricTest {
         return rotation.phase();
     }
 
-    private void settle(Presence presence, Conductor conductor, Instant[] now, JoinAnswer... nodes) {
+    private void convergeAndTick(Presence presence, Conductor controller, Instant[] now, JoinAnswer... nodes) {
         for (JoinAnswer node : nodes) {
-            presence.heard(node.node().id(), settledAt(fabric.fabric().view().revision()));
+            presence.heard(node.node().id(), convergedAt(fabric.fabric().view().revision()));
         }
-        conductor.tick();
+        controller.tick();
         now[0] = now[0].plus(Conductor.LINGER);
-        conductor.tick();
+        controller.tick();
     }
 
-    private static Heartbeat settledAt(Revision revision) {
+    private static Heartbeat convergedAt(Revision revision) {
         return new Heartbeat(1, revision, revision, "test", "test", 0);
     }
 
-    private void publish(JoinAnswer node, InterfaceSlot plane) {
-        submit(new InternalCommand.PublishKey(node.node().id(), plane, randomKey()));
+    private void publish(JoinAnswer node, InterfaceSlot slot) {
+        submit(new InternalCommand.PublishKey(node.node().id(), slot, randomKey()));
     }
 
     private void submit(Command command) {
@@ -382,9 +382,9 @@ class EmbeddedFabricTest {
                 .orThrow();
     }
 
-    /** A digest of a large state at each revision would keep a manager busy that anybody asks for its status. */
+    /** Digesting a large state at every revision would let status requests keep a manager busy. */
     @Test
-    void managersOfALargeStateAreComparedAtEveryThousandthRevision() {
+    void largeStateIsDigestedEveryThousandRevisions() {
         try (ReplicatedFabric replicated = ReplicatedFabric.open(new InProcessLog(), InstantSource.system())) {
             for (int i = 0; i < 5_500; i++) {
                 if (i == 4_500) {

@@ -298,7 +298,7 @@ public final class EmbeddedManager implements AutoCloseable {
             EmbeddedFabric parts = new EmbeddedFabric(
                     core.fabric(), core.keyring(), core.netmaps(), core.refusals(), core.admission());
             if (rights != null) {
-                parts.ask(rights);
+                parts.setAuthorizer(rights);
             }
             fabric = parts;
             service = rest;

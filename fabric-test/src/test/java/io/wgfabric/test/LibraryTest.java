@@ -69,7 +69,7 @@ class LibraryTest {
         return answer.toCompletableFuture().join();
     }
 
-    private TokenIssuer.Issued sell(String tenant) {
+    private TokenIssuer.IssuedToken sell(String tenant) {
         return await(fabric.tenant(tenant)
                 .issue(SHOP, fresh(), NewToken.builder().unlimited().build()));
     }
@@ -143,7 +143,7 @@ class LibraryTest {
 
     @Test
     void eventsFollowACursor() {
-        TokenIssuer.Issued token = sell("acme");
+        TokenIssuer.IssuedToken token = sell("acme");
         ChangeBatch first = fabric.fabric().changesAfter(Cursor.START).join();
         assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
 
@@ -179,9 +179,9 @@ class LibraryTest {
 
     @Test
     void theApplicationsRightsRefuseAndFailClosed() {
-        TokenIssuer.Issued unpaid = sell("unpaid");
+        TokenIssuer.IssuedToken unpaid = sell("unpaid");
         String paid = sell("paid").text();
-        fabric.ask(attempt -> attempt.action().equals("remove-node")
+        fabric.setAuthorizer(attempt -> attempt.action().equals("remove-node")
                 ? CompletableFuture.failedFuture(new IOException("the database is gone"))
                 : CompletableFuture.completedFuture(!attempt.tags().contains("tenant:unpaid")));
 
@@ -194,7 +194,7 @@ class LibraryTest {
         assertEquals(
                 List.of(box),
                 fabric.fabric().view().nodes().stream().map(Node::id).toList());
-        assertTrue(fabric.refusals().waiting() > 0);
+        assertTrue(fabric.rejections().waiting() > 0);
 
         Actor namesake = Actor.application(box.text());
         assertThrows(

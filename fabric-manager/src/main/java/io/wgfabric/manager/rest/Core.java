@@ -4,8 +4,8 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.Admission;
 import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -28,7 +28,7 @@ import java.time.InstantSource;
 public record Core(
         ReplicatedFabric fabric,
         ClusterKeyring keyring,
-        Admission admission,
+        NodeAdmission admission,
         TokenIssuer tokens,
         SealingKeyRotation sealing,
         SigningKeyRotation signing,

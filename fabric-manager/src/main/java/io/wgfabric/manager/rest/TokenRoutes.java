@@ -34,13 +34,13 @@ final class TokenRoutes {
         TokenIssuer issuer = core.tokens();
         exchange.header("Cache-Control", "no-store");
         CompletionStage<?> ready = Role.DEVICE.text().equals(wish.role())
-                ? core.devices().provideGateways(false)
+                ? core.devices().ensureGateways(false)
                 : CompletableFuture.completedStage(null);
         answers.later(exchange, ready.thenCompose(done -> issuer.issue(actor, request, wish)), 201, this::created);
     }
 
     /** Returns the answer for a new token. A device runs no command, so its user gets a link to this manager's page. */
-    private TokenRow.TokenCreated created(TokenIssuer.Issued issued) {
+    private TokenRow.TokenCreated created(TokenIssuer.IssuedToken issued) {
         if (issued.token().role() != Role.DEVICE) {
             return TokenRow.TokenCreated.of(row(issued.token()), issued.text());
         }

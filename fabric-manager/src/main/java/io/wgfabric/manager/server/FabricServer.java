@@ -6,8 +6,8 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.Admission;
 import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -171,7 +171,8 @@ public final class FabricServer implements AutoCloseable {
         Core core = new Core(
                 fabric,
                 keyring,
-                new Admission(fabric, keyring, netmaps, refusals, sealing::keyOf, fabric.clock(), presence::isOffline),
+                new NodeAdmission(
+                        fabric, keyring, netmaps, refusals, sealing::keyOf, fabric.clock(), presence::isOffline),
                 new TokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, sealing::keyOf),
                 new SigningKeyRotation(fabric, keyring, sealing::keyOf, fabric.clock()),

@@ -111,7 +111,7 @@ final class AuditCommand extends Inquiry {
         }
         AuditVerifier verifier = trail.verifier();
         AuditEntry first = verifier.first();
-        AuditEntry newest = verifier.newest();
+        AuditEntry newest = verifier.last();
         if (first == null || newest == null) {
             throw new IOException("there is no entry to verify");
         }
@@ -170,7 +170,7 @@ final class AuditCommand extends Inquiry {
      * but none is missing.
      */
     private void keep(AuditTrail trail) throws IOException {
-        AuditEntry newest = trail.verifier().newest();
+        AuditEntry newest = trail.verifier().last();
         if (place != null && newest != null && newest.number() != keptNumber) {
             keptNumber = newest.number();
             AtomicFiles.write(place, (keptNumber + "\n").getBytes(StandardCharsets.US_ASCII));
@@ -247,7 +247,7 @@ final class AuditCommand extends Inquiry {
             AuditTrail trail = new AuditTrail(nodes, after);
             trail.readOn(managers, line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
             AtomicFiles.write(file, lines.toByteArray());
-            AuditEntry newest = trail.verifier().newest();
+            AuditEntry newest = trail.verifier().last();
             String said = newest == null
                     ? "There is no such entry; " + file + " is empty."
                     : "Wrote entries up to " + newest.number() + " to " + file + "; newest hash "

@@ -7,7 +7,7 @@ import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.TokenIssuer.Issued;
+import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.core.wire.TokenRow;
 import io.wgfabric.javalin.http.RestServer;
@@ -243,8 +243,8 @@ final class ServerCommand {
         }
 
         private static void showTokens(FabricServer server, PrintWriter out) {
-            Issued peer = issue(server, Role.PEER, 0);
-            Issued manager = issue(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
+            IssuedToken peer = issue(server, Role.PEER, 0);
+            IssuedToken manager = issue(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
             out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
             out.println();
             out.println("    " + TokenRow.joinCommand(Role.PEER, peer.text()));
@@ -255,7 +255,7 @@ final class ServerCommand {
             out.println("    " + TokenRow.joinCommand(Role.MGMT, manager.text()));
         }
 
-        private static Issued issue(FabricServer server, Role role, int uses) {
+        private static IssuedToken issue(FabricServer server, Role role, int uses) {
             return server.tokens()
                     .issue(
                             Actor.system("init"),

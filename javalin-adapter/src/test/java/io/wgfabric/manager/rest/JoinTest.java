@@ -117,7 +117,7 @@ class JoinTest {
 
     @Test
     void sameRequestAgainIsTheSameNodeAndTakesNoSecondUse() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 5);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 5);
         JoinRequest request = request(token.text(), Role.PEER);
 
         JoinAnswer first = Json.mapper().readValue(join(request).body(), JoinAnswer.class);
@@ -129,7 +129,7 @@ class JoinTest {
 
     @Test
     void oneUseAdmitsOneOfManyThatRace() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         ExecutorService clients = Executors.newFixedThreadPool(8);
         List<Future<Reply>> replies = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
@@ -151,7 +151,7 @@ class JoinTest {
     /** Somebody with a token that admits nobody must not push everything else out of the audit chain. */
     @Test
     void refusalsOfOneTokenBeyondThoseThatAreNamedAreCountedAndRepeatsStillAnswered() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         KeyPair pair = Keys.generateP256();
         JoinRequest winner = LoneManager.request(token.text(), Role.PEER, null, pair);
         Reply admitted = join(winner);
@@ -191,7 +191,7 @@ class JoinTest {
                 .toList();
     }
 
-    private int used(TokenIssuer.Issued token) {
+    private int used(TokenIssuer.IssuedToken token) {
         return manager.core
                 .fabric()
                 .view()
@@ -246,7 +246,7 @@ class JoinTest {
 
     @Test
     void revokedTokenIsRefused() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         manager.submit(new RevokeToken(token.token().id(), false));
 
         assertRefused("token-revoked", 403, request(token.text(), Role.PEER));
@@ -254,7 +254,7 @@ class JoinTest {
 
     @Test
     void usedUpTokenIsRefused() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         assertEquals(200, join(request(token.text(), Role.PEER)).status());
 
         assertRefused("token-used-up", 403, request(token.text(), Role.PEER));

@@ -17,8 +17,8 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.Admission;
 import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -124,7 +124,7 @@ final class LoneManager implements AutoCloseable {
         core = new Core(
                 fabric,
                 keyring,
-                new Admission(
+                new NodeAdmission(
                         fabric, keyring, netmaps, refusals, view -> Bytes.of(sealingKey), clock, presence::isOffline),
                 new TokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
@@ -250,7 +250,7 @@ final class LoneManager implements AutoCloseable {
     }
 
     /** Issues a token that is valid for an hour. */
-    TokenIssuer.Issued token(Role role, int uses) {
+    TokenIssuer.IssuedToken token(Role role, int uses) {
         return core.tokens()
                 .issue(
                         Actor.system("test"),

@@ -121,7 +121,7 @@ final class Requests {
     }
 
     private static String gatewayKey(LoneManager manager) {
-        manager.core.devices().provideGateways(false).toCompletableFuture().join();
+        manager.core.devices().ensureGateways(false).toCompletableFuture().join();
         return Base64.getEncoder()
                 .encodeToString(manager.core
                         .devices()

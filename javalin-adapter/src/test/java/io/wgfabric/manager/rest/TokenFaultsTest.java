@@ -66,14 +66,14 @@ class TokenFaultsTest {
         return join(request(token));
     }
 
-    private Token now(TokenIssuer.Issued token) {
+    private Token now(TokenIssuer.IssuedToken token) {
         return view().token(token.token().id()).orElseThrow();
     }
 
     // Netmaker: uses left counted as valid although expired.
     @Test
     void expiredTokenWithUsesLeftIsRefused() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 100);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 100);
         assertEquals(200, join(token.text()).status());
         manager.clock.advance(Duration.ofHours(2));
 
@@ -84,7 +84,7 @@ class TokenFaultsTest {
     // headscale #158: deleting the node revived its key.
     @Test
     void removingTheNodeDoesNotReviveItsToken() throws Exception {
-        TokenIssuer.Issued token = manager.token(Role.PEER, 1);
+        TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         JoinRequest first = request(token.text());
         NodeId node = Json.mapper()
                 .readValue(join(first).body(), JoinAnswer.class)
@@ -103,7 +103,7 @@ class TokenFaultsTest {
     void useThatIsTakenHasItsFullEffectAndRefusedJoinTakesNone() throws Exception {
         Address address = Address.parse("10.0.3.3");
         TreeSet<String> tags = new TreeSet<>(List.of("core", "eu"));
-        TokenIssuer.Issued token = manager.core
+        TokenIssuer.IssuedToken token = manager.core
                 .tokens()
                 .issue(
                         Actor.system("test"),

@@ -56,39 +56,38 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures the cost of one more node in what can be counted: commands, decodings, signatures, bytes, and memory that is allocated.
- * None of it depends on how fast a machine is, so a change that makes the fabric slower for all is seen here, and not
- * only by measuring.
+ * Checks the cost of a join in hardware-independent units: commands, decodes, signatures, bytes and allocated memory.
+ * This catches performance regressions without timing anything.
  */
-class CostsTest {
+class JoinCostTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
-    private static final int FEW = 50;
-    private static final int MANY = 500;
+    private static final int SMALL_CLUSTER = 50;
+    private static final int LARGE_CLUSTER = 500;
 
-    /** The number of joins that are counted together. */
+    /** The number of joins over which costs are averaged. */
     private static final int JOINS = 20;
 
     private static final int WATCHERS = 5;
-    private static final Address REACH = Address.parse("192.0.2.7");
+    private static final Address PUBLIC_ADDRESS = Address.parse("192.0.2.7");
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final Bytes CERTIFICATE_REQUEST = Certificates.request(Keys.generateP256());
 
-    /** The costs of one join, on average. */
-    private record Costs(
+    /** The average cost of one join. */
+    private record JoinCost(
             double commands,
             double commandBytes,
-            double decodings,
+            double decodes,
             double signatures,
             double deltaBytes,
-            double managed,
-            double followed) {}
+            double managerAllocation,
+            double watcherAllocation) {}
 
     private int commands;
     private long commandBytes;
     private int joined;
 
     private final EmbeddedFabric fabric = EmbeddedFabric.open(
-            counting(new InProcessLog()), POOLS, Bytes.of(Sealer.generateKey()), InstantSource.system());
+            countingLog(new InProcessLog()), POOLS, Bytes.of(Sealer.generateKey()), InstantSource.system());
     private final String token = fabric.tokens()
             .issue(Actor.application("test"), new RequestId("token"), NewToken.of(Role.PEER, Duration.ofHours(1), 0))
             .toCompletableFuture()
@@ -100,7 +99,7 @@ class CostsTest {
         fabric.close();
     }
 
-    private Log counting(Log log) {
+    private Log countingLog(Log log) {
         return (Log) Proxy.newProxyInstance(
                 Log.class.getClassLoader(), new Class<?>[] {Log.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("append")) {
@@ -119,8 +118,8 @@ class CostsTest {
         join(List.of());
     }
 
-    /** @return the node that joined and can be reached there */
-    private NodeId join(List<Address> reach) {
+    /** Joins a node with the given endpoints and returns its ID. */
+    private NodeId join(List<Address> endpoints) {
         joined++;
         JoinRequest request = new JoinRequest(
                 new RequestId("join" + joined),
@@ -128,7 +127,7 @@ class CostsTest {
                 Role.PEER,
                 new NodeName("peer-" + joined),
                 new NodeKeys(key(2 * joined), key(2 * joined + 1)),
-                new NodeEndpoints(reach, 51820, 51821),
+                new NodeEndpoints(endpoints, 51820, 51821),
                 null,
                 CERTIFICATE_REQUEST);
         return fabric.admission()
@@ -152,45 +151,45 @@ class CostsTest {
         return fabric.netmaps().at(view).orElseThrow();
     }
 
-    /** Lets nodes join until there are so many members, and counts what each of some more costs. */
-    private Costs costsAmong(int members) throws Exception {
+    /** Grows the cluster to the given size, then measures the average cost of further joins. */
+    private JoinCost measureJoins(int members) throws Exception {
         while (joined < members) {
             join();
         }
         NetmapVerifier verifier =
                 new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::authorities, InstantSource.system());
-        VerifiedNetmap followed = verifier.verify(published().signed(), 1);
+        VerifiedNetmap verified = verifier.verify(published().signed(), 1);
         int commandsBefore = commands;
         long commandBytesBefore = commandBytes;
         long signatures = fabric.keyring().signer().signatures();
-        long decodings = Codec.decodings();
+        long decodes = Codec.decodings();
         long deltaBytes = 0;
-        long managed = 0;
-        long following = 0;
+        long managerAllocation = 0;
+        long watcherAllocation = 0;
         for (int i = 0; i < JOINS; i++) {
-            StateVersion had = published().edition();
-            long begun = allocated();
+            StateVersion previousVersion = published().edition();
+            long allocatedBefore = allocated();
             join();
-            PublishedNetmap now = published();
-            managed += allocated() - begun;
+            PublishedNetmap current = published();
+            managerAllocation += allocated() - allocatedBefore;
             for (int watcher = 0; watcher < WATCHERS; watcher++) {
-                now = published();
+                current = published();
             }
-            PublishedNetmap.Delta delta = Objects.requireNonNull(now.after(had));
+            PublishedNetmap.Delta delta = Objects.requireNonNull(current.after(previousVersion));
             deltaBytes += delta.line().length;
-            begun = allocated();
-            followed = verifier.follow(followed, delta.text(), 1);
-            following += allocated() - begun;
+            allocatedBefore = allocated();
+            verified = verifier.follow(verified, delta.text(), 1);
+            watcherAllocation += allocated() - allocatedBefore;
         }
-        assertEquals(joined, followed.netmap().members().size());
-        return new Costs(
+        assertEquals(joined, verified.netmap().members().size());
+        return new JoinCost(
                 (double) (commands - commandsBefore) / JOINS,
                 (double) (commandBytes - commandBytesBefore) / JOINS,
-                (double) (Codec.decodings() - decodings) / JOINS,
+                (double) (Codec.decodings() - decodes) / JOINS,
                 (double) (fabric.keyring().signer().signatures() - signatures) / JOINS,
                 (double) deltaBytes / JOINS,
-                (double) managed / JOINS,
-                (double) following / JOINS);
+                (double) managerAllocation / JOINS,
+                (double) watcherAllocation / JOINS);
     }
 
     private static long allocated() {
@@ -198,28 +197,33 @@ class CostsTest {
     }
 
     @Test
-    void aJoinCostsTheSameHoweverManyThereAre() throws Exception {
-        Costs few = costsAmong(FEW);
-        Costs many = costsAmong(MANY);
-        for (Costs each : List.of(few, many)) {
-            assertEquals(1, each.commands(), "commands in the log");
-            assertEquals(3, each.decodings(), "decodings: the command when it is tried and applied, and the outcome");
-            // There is one signature for each join, and now and then one of a whole configuration, when the changes
-            // have become longer than that.
+    void joinCostIsIndependentOfClusterSize() throws Exception {
+        JoinCost small = measureJoins(SMALL_CLUSTER);
+        JoinCost large = measureJoins(LARGE_CLUSTER);
+        for (JoinCost cost : List.of(small, large)) {
+            assertEquals(1, cost.commands(), "commands in the log");
+            assertEquals(3, cost.decodes(), "decodings: the command when it is tried and applied, and the outcome");
+            // One signature per join, plus an occasional full netmap when the deltas outgrow the base.
             assertAtMost(
                     1 + 1.0 / JOINS,
-                    each.signatures(),
+                    cost.signatures(),
                     "signatures of the configuration, for " + WATCHERS + " watchers");
-            assertAtMost(600, each.commandBytes(), "bytes in the log");
-            assertAtMost(600, each.deltaBytes(), "bytes to each watcher");
-            assertAtMost(1 << 20, each.managed(), "bytes that the manager allocates");
-            assertAtMost(160 << 10, each.followed(), "bytes that a watcher allocates");
+            assertAtMost(600, cost.commandBytes(), "bytes in the log");
+            assertAtMost(600, cost.deltaBytes(), "bytes to each watcher");
+            assertAtMost(1 << 20, cost.managerAllocation(), "bytes that the manager allocates");
+            assertAtMost(160 << 10, cost.watcherAllocation(), "bytes that a watcher allocates");
         }
-        assertAtMost(1.5 * few.managed(), many.managed(), "bytes that the manager allocates, beside " + few.managed());
-        assertAtMost(1.5 * few.followed(), many.followed(), "bytes that a watcher allocates, beside " + few.followed());
+        assertAtMost(
+                1.5 * small.managerAllocation(),
+                large.managerAllocation(),
+                "bytes that the manager allocates, beside " + small.managerAllocation());
+        assertAtMost(
+                1.5 * small.watcherAllocation(),
+                large.watcherAllocation(),
+                "bytes that a watcher allocates, beside " + small.watcherAllocation());
     }
 
-    private void decide(Command command) {
+    private void submit(Command command) {
         var unused = fabric.fabric()
                 .submit(Actor.application("test"), new RequestId("command" + commands), command)
                 .toCompletableFuture()
@@ -227,83 +231,84 @@ class CostsTest {
                 .orThrow();
     }
 
-    /** Returns the bytes that a manager allocates for a join, on average of some, while there are so many nodes. */
-    private double allocatedForAJoinAmong(int members) {
+    /** Returns the average bytes that a manager allocates per join at the given cluster size. */
+    private double allocationPerJoin(int members) {
         while (joined < members) {
             join();
         }
-        long begun = allocated();
+        long allocatedBefore = allocated();
         for (int i = 0; i < JOINS; i++) {
             join();
         }
-        return (double) (allocated() - begun) / JOINS;
+        return (double) (allocated() - allocatedBefore) / JOINS;
     }
 
     @Test
-    void aSpokeCostsNothingForOtherSpokes() {
-        NodeId hub = join(List.of(REACH));
-        decide(new OfferRoutes(hub, POOLS));
-        decide(new SetHub(hub, true));
-        decide(new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
-        double few = allocatedForAJoinAmong(FEW);
-        double many = allocatedForAJoinAmong(MANY);
-        assertAtMost(1.1 * few, many, "bytes that the manager allocates, beside " + few);
+    void spokeJoinCostIsIndependentOfSpokeCount() {
+        NodeId hub = join(List.of(PUBLIC_ADDRESS));
+        submit(new OfferRoutes(hub, POOLS));
+        submit(new SetHub(hub, true));
+        submit(new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        double small = allocationPerJoin(SMALL_CLUSTER);
+        double large = allocationPerJoin(LARGE_CLUSTER);
+        assertAtMost(1.1 * small, large, "bytes that the manager allocates, beside " + small);
     }
 
     @Test
-    void whoJoinTogetherAreToldBySomethingSignedOnce() {
-        NodeId node = join(List.of(REACH));
-        decide(new OfferRoutes(node, POOLS));
-        FabricView then = fabric.fabric().view();
+    void concurrentJoinsShareOneSignedNetmap() {
+        NodeId node = join(List.of(PUBLIC_ADDRESS));
+        submit(new OfferRoutes(node, POOLS));
+        FabricView earlier = fabric.fabric().view();
         PublishedNetmap published = published();
-        decide(new SetHub(node, true));
-        FabricView now = fabric.fabric().view();
+        submit(new SetHub(node, true));
+        FabricView current = fabric.fabric().view();
         assertSame(
                 published,
-                fabric.netmaps().since(then.stateVersion(), now, node).orElseThrow());
+                fabric.netmaps().since(earlier.stateVersion(), current, node).orElseThrow());
         assertNotSame(
-                published, fabric.netmaps().since(now.stateVersion(), now, node).orElseThrow());
+                published,
+                fabric.netmaps().since(current.stateVersion(), current, node).orElseThrow());
     }
 
-    /** Prints the table of docs/POLICY.md. */
+    /** Also prints the measurements for the table in docs/POLICY.md. */
     @Test
-    void aPolicyCostsASignatureForEachConfigurationThatItChanges() {
-        NodeId hub = join(List.of(REACH));
-        decide(new OfferRoutes(hub, POOLS));
-        decide(new SetHub(hub, true));
+    void policyChangeSignsOnlyAffectedNetmaps() {
+        NodeId hub = join(List.of(PUBLIC_ADDRESS));
+        submit(new OfferRoutes(hub, POOLS));
+        submit(new SetHub(hub, true));
         for (int size : new int[] {10, 100, 1_000}) {
             while (joined < size) {
                 join();
             }
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
-                decide(new SetMeshPolicy(new MeshSettings(topology, null)));
-                Map<NodeId, PublishedNetmap> before = open("tcp/80");
-                long signed = fabric.keyring().signer().signatures();
-                IntSummaryStatistics bytes = open("tcp/443").entrySet().stream()
-                        .flatMap(each -> Stream.ofNullable(each.getValue()
-                                .after(before.getOrDefault(each.getKey(), each.getValue())
+                submit(new SetMeshPolicy(new MeshSettings(topology, null)));
+                Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
+                long signaturesBefore = fabric.keyring().signer().signatures();
+                IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()
+                        .flatMap(entry -> Stream.ofNullable(entry.getValue()
+                                .after(before.getOrDefault(entry.getKey(), entry.getValue())
                                         .edition())))
                         .mapToInt(delta -> delta.line().length)
                         .summaryStatistics();
-                long signatures = fabric.keyring().signer().signatures() - signed;
+                long signatures = fabric.keyring().signer().signatures() - signaturesBefore;
                 System.out.printf(
                         "figure: a rule among %d in a %s: %d signatures, %d bytes to each of %d%n",
                         size, topology.text(), signatures, bytes.getMax(), bytes.getCount());
                 assertEquals(topology == Topology.MESH ? size : 2, bytes.getCount(), "nodes that are told");
-                // Now and then a whole configuration is signed beside the change.
+                // A full netmap is occasionally signed in addition to the delta.
                 assertAtMost(topology == Topology.MESH ? 2 : 4, (double) signatures, "signatures");
                 assertAtMost(800, bytes.getMax(), "bytes to each");
             }
         }
     }
 
-    /** Opens a port of one node to another, and returns what each node is told then. */
-    private Map<NodeId, PublishedNetmap> open(String port) {
+    /** Allows one node to reach a port of another, and returns each node's resulting netmap. */
+    private Map<NodeId, PublishedNetmap> allowPort(String port) {
         AccessRule rule = new AccessRule(
                 List.of(Selector.parse("node:peer-2")),
                 List.of(Selector.parse("node:peer-3")),
                 List.of(PortRange.parse(port)));
-        decide(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
         FabricView view = fabric.fabric().view();
         return view.nodes().stream()
                 .collect(Collectors.toMap(
@@ -313,7 +318,7 @@ class CostsTest {
                                 .orElseThrow()));
     }
 
-    private static void assertAtMost(double limit, double measured, String what) {
-        assertTrue(measured <= limit, what + ": " + measured + ", and at most " + limit + " were expected");
+    private static void assertAtMost(double limit, double measured, String description) {
+        assertTrue(measured <= limit, description + ": " + measured + ", and at most " + limit + " were expected");
     }
 }
