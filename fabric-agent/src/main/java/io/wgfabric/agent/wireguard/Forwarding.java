@@ -1,7 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.access.Party;
+import io.wgfabric.core.access.FlowEndpoint;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -262,7 +262,7 @@ public final class Forwarding {
         String daddr = (v4 ? " ip" : " ip6") + " daddr ";
         String named = set(duty.own().stream().filter(network -> network.length() > 0), v4);
         String none = named.isEmpty() ? "" : daddr + "!= " + named;
-        return isExit(duty, v4) ? none + daddr + set(Party.NOT_INTERNET.stream(), v4) : none;
+        return isExit(duty, v4) ? none + daddr + set(FlowEndpoint.NON_INTERNET_PREFIXES.stream(), v4) : none;
     }
 
     private static boolean isExit(Duty duty, boolean v4) {

@@ -5,7 +5,7 @@ import io.wgfabric.api.PortRange;
 import io.wgfabric.api.PortRange.Protocol;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.access.Party;
+import io.wgfabric.core.access.FlowEndpoint;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -151,7 +151,7 @@ final class PacketRules {
                 targets.add(daddr + named);
             }
             if (to.stream().anyMatch(network -> network.length() == 0 && network.isV4() == v4)) {
-                targets.add(daddr + "!= " + set(Party.NOT_INTERNET, v4));
+                targets.add(daddr + "!= " + set(FlowEndpoint.NON_INTERNET_PREFIXES, v4));
             }
         }
         return targets;

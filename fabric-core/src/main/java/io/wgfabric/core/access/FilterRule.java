@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packets that one node lets in by one rule of an access policy.
+ * An allow rule in one node's packet filter, compiled from a rule of the access policy.
  *
- * @param from the source addresses, in their order
- * @param to the networks behind the node, a /0 for the internet; null for the node itself
- * @param ports null for all ports and protocols
+ * @param from the source prefixes, sorted
+ * @param to the destination subnets routed through the node, with /0 for the internet; null for the node itself
+ * @param ports the allowed ports; null for all ports and protocols
  */
 public record FilterRule(
         List<Prefix> from,

@@ -1,4 +1,4 @@
-/** Applies access policies, which say who may reach what, to nodes. Pure. */
+/** Evaluates access policies and compiles them into packet filters, without side effects. */
 @NullMarked
 package io.wgfabric.core.access;
 

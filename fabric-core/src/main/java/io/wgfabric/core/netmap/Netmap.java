@@ -25,8 +25,8 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.access.PacketFilters;
-import io.wgfabric.core.access.Party;
+import io.wgfabric.core.access.FlowEndpoint;
+import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningRules;
@@ -154,11 +154,11 @@ public record Netmap(
         if (rules == null) {
             return Optional.empty();
         }
-        PacketFilters filters =
-                new PacketFilters(rules, members.stream().map(Member::party).toList(), pools);
-        List<FilterRule> filter = new ArrayList<>(filters.of(self.party(), self.behind()));
+        PacketFilterCompiler filters = new PacketFilterCompiler(
+                rules, members.stream().map(Member::party).toList(), pools);
+        List<FilterRule> filter = new ArrayList<>(filters.compile(self.party(), self.behind()));
         if (self.isGateway()) {
-            filter.addAll(filters.ofDevices(
+            filter.addAll(filters.compileForDevices(
                     devices().stream().map(Member::party).toList(),
                     devices().stream()
                             .flatMap(device -> device.behind().stream())
@@ -183,10 +183,10 @@ public record Netmap(
 
     /** Whether the access policy opens any port of one node to another. */
     public boolean opensAny(Member from, Member to) {
-        Party source = from.party();
-        Party target = to.party();
+        FlowEndpoint source = from.party();
+        FlowEndpoint target = to.party();
         return rules == null
-                || rules.stream().anyMatch(rule -> source.isMeantBy(rule.from()) && target.isMeantBy(rule.to()));
+                || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
     }
 
     /** Whether nodes have a tunnel with the hubs alone. */
@@ -323,8 +323,8 @@ public record Netmap(
             return routes == null ? List.of() : routes;
         }
 
-        private Party party() {
-            return Party.of(name, role, tags == null ? Set.of() : tags, addresses);
+        private FlowEndpoint party() {
+            return FlowEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 
         /** Whether it forwards between others, as {@link Node#isHub()} has it. */

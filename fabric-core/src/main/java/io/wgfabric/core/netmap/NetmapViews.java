@@ -9,8 +9,8 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.access.PacketFilters;
-import io.wgfabric.core.access.Party;
+import io.wgfabric.core.access.FlowEndpoint;
+import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,7 +39,7 @@ public final class NetmapViews {
     private final Set<String> tagged;
 
     /** The packet filters; null while there is no access policy. */
-    private final @Nullable PacketFilters filters;
+    private final @Nullable PacketFilterCompiler filters;
 
     private NetmapViews(Cluster cluster, FabricView view) {
         this.view = view;
@@ -48,11 +48,11 @@ public final class NetmapViews {
         List<AccessRule> rules = header.rules();
         filters = rules == null
                 ? null
-                : new PacketFilters(
+                : new PacketFilterCompiler(
                         rules,
                         view.nodes().stream()
                                 .filter(Node::isActive)
-                                .map(Party::of)
+                                .map(FlowEndpoint::of)
                                 .toList(),
                         cluster.pools());
         List<Prefix> behind = new ArrayList<>();
@@ -116,7 +116,7 @@ public final class NetmapViews {
         members.sort(Comparator.comparing(Member::id));
         List<FilterRule> filter = filters == null
                 ? null
-                : filters.of(Party.of(self), self.routing().activeRoutes());
+                : filters.compile(FlowEndpoint.of(self), self.routing().activeRoutes());
         return header.with(header.revision(), members, new Netmap.Spoke(node, routes, filter));
     }
 }

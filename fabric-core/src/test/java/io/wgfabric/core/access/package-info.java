@@ -1,4 +1,4 @@
-/** Tests of access policies. */
+/** Tests for access policy evaluation. */
 @NullMarked
 package io.wgfabric.core.access;
 

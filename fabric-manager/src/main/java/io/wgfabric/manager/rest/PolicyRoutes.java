@@ -13,8 +13,8 @@ import io.wgfabric.api.PortRange;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Selector;
-import io.wgfabric.core.access.Party;
-import io.wgfabric.core.access.PolicyCheck;
+import io.wgfabric.core.access.FlowEndpoint;
+import io.wgfabric.core.access.PolicyEvaluator;
 import io.wgfabric.core.wire.Replies.Explanation;
 import io.wgfabric.core.wire.Replies.PolicyAnswer;
 import io.wgfabric.core.wire.Replies.PolicyEffect;
@@ -51,8 +51,11 @@ final class PolicyRoutes {
         return view.cluster().flatMap(Cluster::accessPolicy);
     }
 
-    private static List<Party> nodes(FabricView view) {
-        return view.nodes().stream().filter(Node::isActive).map(Party::of).toList();
+    private static List<FlowEndpoint> nodes(FabricView view) {
+        return view.nodes().stream()
+                .filter(Node::isActive)
+                .map(FlowEndpoint::of)
+                .toList();
     }
 
     private Optional<String> unfiltered(Node node) {
@@ -127,20 +130,20 @@ final class PolicyRoutes {
      * @param before the policy before it; null for none
      */
     private static PolicyEffect effect(AccessPolicy policy, @Nullable AccessPolicy before, FabricView view) {
-        PolicyCheck check = new PolicyCheck(policy, nodes(view));
-        PolicyCheck.Change change = check.since(before);
+        PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
+        PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(before);
         return new PolicyEffect(
                 policy.rules().size(),
                 policy.tests().size(),
-                check.failures(),
+                check.runTests(),
                 change == null ? null : change.pairs(),
-                change == null ? null : change.closed(),
-                change == null ? null : change.opened());
+                change == null ? null : change.newlyDenied(),
+                change == null ? null : change.newlyAllowed());
     }
 
     void set(Exchange exchange) {
         AccessPolicy policy = policy(exchange);
-        List<String> failures = new PolicyCheck(policy, nodes(core.fabric().view())).failures();
+        List<String> failures = new PolicyEvaluator(policy, nodes(core.fabric().view())).runTests();
         if (!failures.isEmpty()) {
             throw Answers.invalid("the policy is not set: " + String.join("; ", failures));
         }
@@ -190,13 +193,13 @@ final class PolicyRoutes {
     }
 
     private Explanation explain(FabricView view, String from, String to, PortRange ports) {
-        Party source = party(view, from);
-        Party target = party(view, to);
+        FlowEndpoint source = party(view, from);
+        FlowEndpoint target = party(view, to);
         AccessPolicy policy = inForce(view).orElse(null);
         if (policy == null) {
             return new Explanation(true, "there is no access policy, so every node reaches every other", null);
         }
-        OptionalInt rule = new PolicyCheck(policy, List.of()).ruleFor(source, target, ports);
+        OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
         if (rule.isPresent()) {
             return new Explanation(
                     true,
@@ -214,21 +217,21 @@ final class PolicyRoutes {
     }
 
     /** Returns the node with this name, id or address, or else the network or the internet that is behind nodes. */
-    private static Party party(FabricView view, String text) {
+    private static FlowEndpoint party(FabricView view, String text) {
         if (text.equals(Selector.INTERNET.value())) {
-            return Party.of(Prefix.parse("0.0.0.0/0"));
+            return FlowEndpoint.of(Prefix.parse("0.0.0.0/0"));
         }
         try {
             Address address = Address.parse(text);
-            return view.node(address).map(Party::of).orElseGet(() -> Party.of(address.toPrefix()));
+            return view.node(address).map(FlowEndpoint::of).orElseGet(() -> FlowEndpoint.of(address.toPrefix()));
         } catch (IllegalArgumentException e) {
-            return text.indexOf('/') < 0 ? Party.of(NodeRoutes.find(view, text)) : network(text);
+            return text.indexOf('/') < 0 ? FlowEndpoint.of(NodeRoutes.find(view, text)) : network(text);
         }
     }
 
-    private static Party network(String text) {
+    private static FlowEndpoint network(String text) {
         try {
-            return Party.of(Prefix.parse(text));
+            return FlowEndpoint.of(Prefix.parse(text));
         } catch (IllegalArgumentException e) {
             throw Answers.invalid(String.valueOf(e.getMessage()));
         }

@@ -11,18 +11,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a flow as an access policy sees it: a node, a network behind nodes, or the internet.
+ * The source or destination of a traffic flow, as seen by an access policy: a node, a routed subnet or the internet.
  *
- * @param name null for a network
- * @param role null for a network
- * @param prefixes its addresses
+ * @param name the node name; null for a subnet
+ * @param role the node role; null for a subnet
+ * @param prefixes the addresses of the node or subnet
  */
-public record Party(@Nullable NodeName name, @Nullable Role role, Set<String> tags, List<Prefix> prefixes) {
+public record FlowEndpoint(
+        @Nullable NodeName name, @Nullable Role role, Set<String> tags, List<Prefix> prefixes) {
     /**
-     * The networks that exit nodes do not lead to: this host and this network, private and link-local networks, and
-     * multicast (RFC 6890); of IPv6 all but global unicast addresses (RFC 4291 section 2.4).
+     * The prefixes that are not reachable through an exit node: "this network", loopback, private, link-local and
+     * multicast ranges (RFC 6890), and all of IPv6 except global unicast (RFC 4291 section 2.4).
      */
-    public static final List<Prefix> NOT_INTERNET = List.of(
+    public static final List<Prefix> NON_INTERNET_PREFIXES = List.of(
             Prefix.parse("0.0.0.0/8"),
             Prefix.parse("10.0.0.0/8"),
             Prefix.parse("100.64.0.0/10"),
@@ -35,27 +36,27 @@ public record Party(@Nullable NodeName name, @Nullable Role role, Set<String> ta
             Prefix.parse("4000::/2"),
             Prefix.parse("8000::/1"));
 
-    public Party {
+    public FlowEndpoint {
         tags = Set.copyOf(tags);
         prefixes = List.copyOf(prefixes);
     }
 
-    public static Party of(Node node) {
+    public static FlowEndpoint of(Node node) {
         return of(node.name(), node.role(), node.tags(), node.addresses());
     }
 
-    public static Party of(NodeName name, Role role, Set<String> tags, List<Address> addresses) {
-        return new Party(
+    public static FlowEndpoint of(NodeName name, Role role, Set<String> tags, List<Address> addresses) {
+        return new FlowEndpoint(
                 name, role, tags, addresses.stream().map(Address::toPrefix).toList());
     }
 
-    /** Makes the party of a network, or of one address in it. */
-    public static Party of(Prefix network) {
-        return new Party(null, null, Set.of(), List.of(network));
+    /** Returns the flow endpoint for a subnet or a single address in it. */
+    public static FlowEndpoint of(Prefix network) {
+        return new FlowEndpoint(null, null, Set.of(), List.of(network));
     }
 
-    /** Whether a selector means it; one that names a group means nobody, so resolve groups first. */
-    public boolean isMeantBy(Selector selector) {
+    /** Returns whether the selector matches this endpoint. A group selector never matches, so expand groups first. */
+    public boolean matches(Selector selector) {
         return switch (selector.kind()) {
             case ANY -> role != null;
             case TAG -> tags.contains(selector.value());
@@ -63,16 +64,16 @@ public record Party(@Nullable NodeName name, @Nullable Role role, Set<String> ta
             case NODE -> name != null && name.text().equals(selector.value());
             case NETWORK ->
                 prefixes.stream().anyMatch(prefix -> selector.prefix().contains(prefix));
-            case INTERNET -> role == null && prefixes.stream().allMatch(Party::isInternet);
+            case INTERNET -> role == null && prefixes.stream().allMatch(FlowEndpoint::isInternet);
             case GROUP -> false;
         };
     }
 
-    public boolean isMeantBy(List<Selector> selectors) {
-        return selectors.stream().anyMatch(this::isMeantBy);
+    public boolean matches(List<Selector> selectors) {
+        return selectors.stream().anyMatch(this::matches);
     }
 
     private static boolean isInternet(Prefix network) {
-        return network.length() == 0 || NOT_INTERNET.stream().noneMatch(network::overlaps);
+        return network.length() == 0 || NON_INTERNET_PREFIXES.stream().noneMatch(network::overlaps);
     }
 }

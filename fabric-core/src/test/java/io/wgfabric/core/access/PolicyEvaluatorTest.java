@@ -24,16 +24,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests what policies mean, by themselves and as what single nodes let in. */
-class PolicyCheckTest {
+/** Tests access policy evaluation and the packet filters compiled from a policy. */
+class PolicyEvaluatorTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("10.9.0.0/16"), Prefix.parse("fd09::/64"));
-    private static final Party WEB = node("web-1", Role.PEER, 1, "web", "blue");
-    private static final Party DB = node("db-1", Role.PEER, 2, "db");
-    private static final Party MANAGER = node("m1", Role.MGMT, 3);
-    private static final List<Party> NODES = List.of(WEB, DB, MANAGER);
+    private static final FlowEndpoint WEB = node("web-1", Role.PEER, 1, "web", "blue");
+    private static final FlowEndpoint DB = node("db-1", Role.PEER, 2, "db");
+    private static final FlowEndpoint MANAGER = node("m1", Role.MGMT, 3);
+    private static final List<FlowEndpoint> NODES = List.of(WEB, DB, MANAGER);
 
-    private static Party node(String name, Role role, int number, String... tags) {
-        return Party.of(
+    private static FlowEndpoint node(String name, Role role, int number, String... tags) {
+        return FlowEndpoint.of(
                 new NodeName(name),
                 role,
                 Set.of(tags),
@@ -55,44 +55,44 @@ class PolicyCheckTest {
         return new AccessPolicy(null, List.of(rules), null);
     }
 
-    private static boolean isOpen(AccessPolicy policy, Party from, Party to, String port) {
-        return new PolicyCheck(policy, NODES)
-                .ruleFor(from, to, PortRange.parse(port))
+    private static boolean isAllowed(AccessPolicy policy, FlowEndpoint from, FlowEndpoint to, String port) {
+        return new PolicyEvaluator(policy, NODES)
+                .firstMatchingRule(from, to, PortRange.parse(port))
                 .isPresent();
     }
 
     @Test
-    void eachFormOfASelectorMeansWhomItSays() {
+    void eachSelectorKindMatchesExpectedTargets() {
         for (String target :
                 List.of("*", "tag:db", "role:peer", "node:db-1", "10.9.0.2", "10.9.0.0/24", "fd09::2/128")) {
-            assertTrue(isOpen(policy(rule("tag:web", target, "tcp/5432")), WEB, DB, "tcp/5432"), target);
+            assertTrue(isAllowed(policy(rule("tag:web", target, "tcp/5432")), WEB, DB, "tcp/5432"), target);
         }
         for (String target :
                 List.of("tag:web", "role:manager", "node:db-2", "10.9.0.3", "internet", "192.168.7.0/24")) {
-            assertFalse(isOpen(policy(rule("tag:web", target)), WEB, DB, "tcp/5432"), target);
+            assertFalse(isAllowed(policy(rule("tag:web", target)), WEB, DB, "tcp/5432"), target);
         }
-        AccessPolicy out = policy(rule("*", "internet", "tcp/443"), rule("tag:web", "192.168.7.0/24"));
-        assertTrue(isOpen(out, DB, Party.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
-        assertFalse(isOpen(out, DB, Party.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
-        assertTrue(isOpen(out, WEB, Party.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
+        AccessPolicy outbound = policy(rule("*", "internet", "tcp/443"), rule("tag:web", "192.168.7.0/24"));
+        assertTrue(isAllowed(outbound, DB, FlowEndpoint.of(Prefix.parse("8.8.8.8/32")), "tcp/443"));
+        assertFalse(isAllowed(outbound, DB, FlowEndpoint.of(Prefix.parse("192.168.7.9/32")), "tcp/443"));
+        assertTrue(isAllowed(outbound, WEB, FlowEndpoint.of(Prefix.parse("192.168.7.9/32")), "udp/9"));
     }
 
     @Test
-    void portsAreOpenedAsFarAsOneRuleCoversThem() {
+    void allowsPortRangeOnlyIfOneRuleCoversIt() {
         AccessPolicy ranges = policy(rule("*", "*", "tcp/8000-8100", "udp"));
-        assertTrue(isOpen(ranges, WEB, DB, "tcp/8000-8100"));
-        assertFalse(isOpen(ranges, WEB, DB, "tcp/7999-8001"));
-        assertTrue(isOpen(ranges, WEB, DB, "udp/53"));
-        assertFalse(isOpen(ranges, WEB, DB, "icmp"));
+        assertTrue(isAllowed(ranges, WEB, DB, "tcp/8000-8100"));
+        assertFalse(isAllowed(ranges, WEB, DB, "tcp/7999-8001"));
+        assertTrue(isAllowed(ranges, WEB, DB, "udp/53"));
+        assertFalse(isAllowed(ranges, WEB, DB, "icmp"));
     }
 
     @Test
-    void whatIsNoPolicyIsRefusedWithWhatToDo() {
-        for (String wrong : List.of("tag:", "role:mgmt", "web 1", "10.0.0.0/40", "Web", "")) {
-            assertThrows(IllegalArgumentException.class, () -> Selector.parse(wrong), wrong);
+    void rejectsInvalidPolicyWithActionableError() {
+        for (String invalid : List.of("tag:", "role:mgmt", "web 1", "10.0.0.0/40", "Web", "")) {
+            assertThrows(IllegalArgumentException.class, () -> Selector.parse(invalid), invalid);
         }
-        for (String wrong : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
-            assertThrows(IllegalArgumentException.class, () -> PortRange.parse(wrong), wrong);
+        for (String invalid : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
+            assertThrows(IllegalArgumentException.class, () -> PortRange.parse(invalid), invalid);
         }
         assertTrue(policy(rule("web", "*")).validationError().orElseThrow().contains("node:web"));
         assertTrue(policy(rule("internet", "*")).validationError().orElseThrow().contains("nothing comes"));
@@ -108,7 +108,7 @@ class PolicyCheckTest {
     }
 
     private static List<String> failures(AccessTest test, AccessRule... rules) {
-        return new PolicyCheck(new AccessPolicy(null, List.of(rules), List.of(test)), NODES).failures();
+        return new PolicyEvaluator(new AccessPolicy(null, List.of(rules), List.of(test)), NODES).runTests();
     }
 
     private static AccessTest test(String from, String to, @Nullable String allow, @Nullable String deny) {
@@ -120,7 +120,7 @@ class PolicyCheckTest {
     }
 
     @Test
-    void aPolicyKeepsWhatItsTestsSay_alsoOfNodesThatAreYetToCome() {
+    void policyTestsCoverExistingAndFutureNodes() {
         AccessRule web = rule("tag:web", "tag:db", "tcp/5432");
         assertEquals(List.of(), failures(test("tag:web", "tag:db", "tcp/5432", "tcp/22"), web));
         assertEquals(
@@ -143,16 +143,18 @@ class PolicyCheckTest {
     }
 
     @Test
-    void whatAPolicyClosesAndOpensIsCounted() {
-        PolicyCheck first = new PolicyCheck(policy(rule("tag:web", "tag:db", "tcp/5432")), NODES);
-        assertEquals(new PolicyCheck.Change(6, 6, 0), first.since(null));
-        PolicyCheck next = new PolicyCheck(policy(rule("*", "tag:db", "tcp/5432")), NODES);
-        assertEquals(new PolicyCheck.Change(6, 0, 1), next.since(policy(rule("tag:web", "tag:db", "tcp/5432"))));
+    void countsNewlyDeniedAndAllowedPairs() {
+        PolicyEvaluator first = new PolicyEvaluator(policy(rule("tag:web", "tag:db", "tcp/5432")), NODES);
+        assertEquals(new PolicyEvaluator.ConnectivityChange(6, 6, 0), first.impactComparedTo(null));
+        PolicyEvaluator next = new PolicyEvaluator(policy(rule("*", "tag:db", "tcp/5432")), NODES);
+        assertEquals(
+                new PolicyEvaluator.ConnectivityChange(6, 0, 1),
+                next.impactComparedTo(policy(rule("tag:web", "tag:db", "tcp/5432"))));
     }
 
-    /** Each node's filter lets in what the rules of random policies say, looked at one by one. */
+    /** For random policies, each node's compiled filter allows exactly the flows that the rules allow. */
     @Test
-    void filtersOfNodesAgreeWithTheRules() {
+    void compiledFiltersAgreeWithPolicyRules() {
         Random random = new Random(30);
         String[] sources = {
             "*", "tag:web", "tag:db", "role:manager", "role:peer", "node:web-1", "10.9.0.2", "10.9.0.0/31"
@@ -161,11 +163,11 @@ class PolicyCheckTest {
             "*", "tag:web", "tag:db", "role:manager", "node:m1", "10.9.0.2", "192.168.7.0/25", "internet"
         };
         String[] ports = {"tcp/80", "tcp/80-90", "udp", "icmp", "tcp"};
-        List<Prefix> behind = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        List<Party> outside = List.of(
-                Party.of(Prefix.parse("192.168.7.9/32")),
-                Party.of(Prefix.parse("192.168.7.200/32")),
-                Party.of(Prefix.parse("8.8.8.8/32")));
+        List<Prefix> subnetRoutes = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
+        List<FlowEndpoint> outside = List.of(
+                FlowEndpoint.of(Prefix.parse("192.168.7.9/32")),
+                FlowEndpoint.of(Prefix.parse("192.168.7.200/32")),
+                FlowEndpoint.of(Prefix.parse("8.8.8.8/32")));
         for (int round = 0; round < 1_000; round++) {
             List<AccessRule> rules = new ArrayList<>();
             for (int i = random.nextInt(5); i >= 0; i--) {
@@ -174,42 +176,54 @@ class PolicyCheckTest {
                 String to = targets[random.nextInt(targets.length)] + " " + targets[random.nextInt(targets.length)];
                 rules.add(random.nextInt(4) == 0 ? rule(from, to) : rule(from, to, port));
             }
-            PolicyCheck check = new PolicyCheck(policy(rules.toArray(AccessRule[]::new)), NODES);
-            PacketFilters filters = new PacketFilters(rules, NODES, POOLS);
-            for (Party from : NODES) {
+            PolicyEvaluator evaluator = new PolicyEvaluator(policy(rules.toArray(AccessRule[]::new)), NODES);
+            PacketFilterCompiler compiler = new PacketFilterCompiler(rules, NODES, POOLS);
+            for (FlowEndpoint from : NODES) {
                 for (String port : ports) {
-                    PortRange wanted = PortRange.parse(port);
-                    for (Party to : NODES) {
-                        boolean open = check.ruleFor(from, to, wanted).isPresent();
-                        assertEquals(open, letsIn(filters.of(to, List.of()), from, null, wanted), () -> rules + port);
+                    PortRange range = PortRange.parse(port);
+                    for (FlowEndpoint to : NODES) {
+                        boolean allowed =
+                                evaluator.firstMatchingRule(from, to, range).isPresent();
+                        assertEquals(
+                                allowed,
+                                filterAllows(compiler.compile(to, List.of()), from, null, range),
+                                () -> rules + port);
                     }
-                    for (Party to : outside) {
-                        boolean open = check.ruleFor(from, to, wanted).isPresent();
+                    for (FlowEndpoint to : outside) {
+                        boolean allowed =
+                                evaluator.firstMatchingRule(from, to, range).isPresent();
                         Address address = to.prefixes().get(0).address();
                         assertEquals(
-                                open, letsIn(filters.of(MANAGER, behind), from, address, wanted), () -> rules + port);
+                                allowed,
+                                filterAllows(compiler.compile(MANAGER, subnetRoutes), from, address, range),
+                                () -> rules + port);
                     }
                 }
             }
         }
     }
 
-    /** @param to an address behind the node; null for the node itself */
-    private static boolean letsIn(List<FilterRule> filter, Party from, @Nullable Address to, PortRange ports) {
+    /**
+     * Returns whether a packet filter allows a flow.
+     *
+     * @param to an address in a subnet routed through the node; null for the node itself
+     */
+    private static boolean filterAllows(
+            List<FilterRule> filter, FlowEndpoint from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();
         return filter.stream()
                 .anyMatch(rule -> rule.from().stream().anyMatch(prefix -> prefix.contains(source))
-                        && isMeant(rule, to)
+                        && matchesDestination(rule, to)
                         && (rule.ports() == null || ports.isCoveredBy(rule.ports())));
     }
 
-    private static boolean isMeant(FilterRule rule, @Nullable Address to) {
+    private static boolean matchesDestination(FilterRule rule, @Nullable Address to) {
         if (rule.to() == null || to == null) {
             return rule.to() == null && to == null;
         }
         return rule.to().stream()
                 .anyMatch(prefix -> prefix.length() > 0
                         ? prefix.contains(to)
-                        : Party.NOT_INTERNET.stream().noneMatch(never -> never.contains(to)));
+                        : FlowEndpoint.NON_INTERNET_PREFIXES.stream().noneMatch(excluded -> excluded.contains(to)));
     }
 }

@@ -1,0 +1,212 @@
+package io.wgfabric.core.access;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessPolicy.AccessTest;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.PortRange;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Selector;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Evaluates an access policy against a fixed set of nodes. Immutable. */
+public final class PolicyEvaluator {
+    /** The maximum number of node classes to compare pairwise. More would take seconds. */
+    private static final int MAX_NODE_CLASSES = 2_000;
+
+    private static final List<PortRange> ALL_PORTS =
+            List.of(PortRange.parse("tcp"), PortRange.parse("udp"), PortRange.parse("icmp"));
+
+    private final AccessPolicy policy;
+    private final List<AccessRule> rules;
+    private final Collection<FlowEndpoint> nodes;
+
+    /**
+     * Creates an evaluator for the given nodes.
+     *
+     * @param policy a policy without a {@link AccessPolicy#validationError}
+     */
+    public PolicyEvaluator(AccessPolicy policy, Collection<FlowEndpoint> nodes) {
+        this.policy = policy;
+        rules = policy.expandedRules();
+        this.nodes = List.copyOf(nodes);
+    }
+
+    /**
+     * The effect of replacing one access policy with another.
+     *
+     * @param pairs the number of ordered node pairs
+     * @param newlyDenied the number of pairs for which some previously allowed traffic is now denied
+     * @param newlyAllowed the number of pairs for which some previously denied traffic is now allowed
+     */
+    public record ConnectivityChange(long pairs, long newlyDenied, long newlyAllowed) {}
+
+    /**
+     * Returns the zero-based index of the first rule that allows the flow on all of the given ports, or empty if there
+     * is none.
+     */
+    public OptionalInt firstMatchingRule(FlowEndpoint from, FlowEndpoint to, PortRange ports) {
+        return IntStream.range(0, rules.size())
+                .filter(i -> rules.get(i).allows(ports)
+                        && from.matches(rules.get(i).from())
+                        && to.matches(rules.get(i).to()))
+                .findFirst();
+    }
+
+    /** Runs the policy's tests and returns one message per failure. */
+    public List<String> runTests() {
+        List<String> failures = new ArrayList<>();
+        int number = 0;
+        for (AccessTest test : policy.tests()) {
+            number++;
+            List<FlowEndpoint> from = resolve(test.from());
+            List<FlowEndpoint> to = resolve(test.to());
+            for (PortRange ports : orEmpty(test.allow())) {
+                if (!isAllowed(from, to, ports, true)) {
+                    failures.add("test " + number + " fails: " + test.from() + " does not reach " + test.to() + " on "
+                            + ports);
+                }
+            }
+            for (PortRange ports : orEmpty(test.deny())) {
+                if (isAllowed(from, to, ports, false)) {
+                    failures.add(
+                            "test " + number + " fails: " + test.from() + " reaches " + test.to() + " on " + ports);
+                }
+            }
+        }
+        return failures;
+    }
+
+    private static List<PortRange> orEmpty(@Nullable List<PortRange> ports) {
+        return ports == null ? List.of() : ports;
+    }
+
+    /** Returns the endpoints that a selector matches, substituting a placeholder where no such node exists yet. */
+    private List<FlowEndpoint> resolve(Selector selector) {
+        List<FlowEndpoint> endpoints = new ArrayList<>();
+        for (Selector member : policy.expandGroups(List.of(selector))) {
+            List<FlowEndpoint> matchingNodes =
+                    nodes.stream().filter(node -> node.matches(member)).toList();
+            endpoints.addAll(matchingNodes.isEmpty() ? List.of(placeholder(member)) : matchingNodes);
+        }
+        return endpoints;
+    }
+
+    private static FlowEndpoint placeholder(Selector selector) {
+        return switch (selector.kind()) {
+            case TAG -> new FlowEndpoint(null, Role.PEER, Set.of(selector.value()), List.of());
+            case NODE -> new FlowEndpoint(new NodeName(selector.value()), Role.PEER, Set.of(), List.of());
+            case ROLE -> new FlowEndpoint(null, selector.role(), Set.of(), List.of());
+            case NETWORK -> FlowEndpoint.of(selector.prefix());
+            case INTERNET -> new FlowEndpoint(null, null, Set.of(), List.of());
+            case ANY, GROUP -> new FlowEndpoint(null, Role.PEER, Set.of(), List.of());
+        };
+    }
+
+    /**
+     * Returns whether the policy allows the given ports from the sources to the destinations.
+     *
+     * @param requireAll true to require every port for every pair; false to require any port for any pair
+     */
+    private boolean isAllowed(List<FlowEndpoint> from, List<FlowEndpoint> to, PortRange ports, boolean requireAll) {
+        List<AccessRule> relevantRules = rules.stream()
+                .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
+                .toList();
+        Set<BitSet> sourceMatches = Set.copyOf(from.stream()
+                .map(endpoint -> matchingRules(relevantRules, endpoint, true))
+                .toList());
+        Set<BitSet> targetMatches = Set.copyOf(to.stream()
+                .map(endpoint -> matchingRules(relevantRules, endpoint, false))
+                .toList());
+        return requireAll
+                ? sourceMatches.stream()
+                        .allMatch(sourceRules -> targetMatches.stream()
+                                .allMatch(targetRules ->
+                                        ports.isCoveredBy(allowedPorts(relevantRules, sourceRules, targetRules))))
+                : sourceMatches.stream()
+                        .anyMatch(sourceRules -> targetMatches.stream().anyMatch(sourceRules::intersects));
+    }
+
+    private static List<PortRange> orAll(@Nullable List<PortRange> ports) {
+        return ports == null ? ALL_PORTS : ports;
+    }
+
+    /** Returns the indexes of the rules that match an endpoint as their source or as their destination. */
+    private static BitSet matchingRules(List<AccessRule> rules, FlowEndpoint endpoint, boolean asSource) {
+        BitSet matches = new BitSet(rules.size());
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            matches.set(i, endpoint.matches(asSource ? rule.from() : rule.to()));
+        }
+        return matches;
+    }
+
+    /**
+     * An equivalence class of nodes that match the same rules, as source and as destination, in both the new and the
+     * old policy.
+     */
+    private record NodeClass(
+            BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
+
+    /**
+     * Returns the effect of replacing the previous policy with this one, or null if there are too many node classes to
+     * compare.
+     *
+     * @param previous the previous policy; null if all traffic was allowed
+     */
+    public @Nullable ConnectivityChange impactComparedTo(@Nullable AccessPolicy previous) {
+        List<AccessRule> oldRules = previous == null
+                ? List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null))
+                : previous.expandedRules();
+        Map<NodeClass, Integer> classSizes = new HashMap<>();
+        for (FlowEndpoint node : nodes) {
+            NodeClass nodeClass = new NodeClass(
+                    matchingRules(rules, node, true),
+                    matchingRules(rules, node, false),
+                    matchingRules(oldRules, node, true),
+                    matchingRules(oldRules, node, false));
+            classSizes.merge(nodeClass, 1, Integer::sum);
+        }
+        if (classSizes.size() > MAX_NODE_CLASSES) {
+            return null;
+        }
+        long newlyDenied = 0;
+        long newlyAllowed = 0;
+        for (Map.Entry<NodeClass, Integer> from : classSizes.entrySet()) {
+            for (Map.Entry<NodeClass, Integer> to : classSizes.entrySet()) {
+                boolean same = from.getKey().equals(to.getKey());
+                long pairs = (long) from.getValue() * (same ? to.getValue() - 1 : to.getValue());
+                List<PortRange> newPorts = allowedPorts(
+                        rules, from.getKey().newSourceRules(), to.getKey().newTargetRules());
+                List<PortRange> oldPorts = allowedPorts(
+                        oldRules, from.getKey().oldSourceRules(), to.getKey().oldTargetRules());
+                newlyDenied += covers(newPorts, oldPorts) ? 0 : pairs;
+                newlyAllowed += covers(oldPorts, newPorts) ? 0 : pairs;
+            }
+        }
+        return new ConnectivityChange((long) nodes.size() * (nodes.size() - 1), newlyDenied, newlyAllowed);
+    }
+
+    private static List<PortRange> allowedPorts(List<AccessRule> rules, BitSet sourceRules, BitSet targetRules) {
+        BitSet both = (BitSet) sourceRules.clone();
+        both.and(targetRules);
+        return both.stream()
+                .boxed()
+                .flatMap(i -> orAll(rules.get(i).ports()).stream())
+                .distinct()
+                .toList();
+    }
+
+    private static boolean covers(List<PortRange> allowed, List<PortRange> ranges) {
+        return ranges.stream().allMatch(range -> range.isCoveredBy(allowed));
+    }
+}
