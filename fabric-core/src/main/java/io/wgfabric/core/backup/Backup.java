@@ -19,27 +19,28 @@ import java.util.Objects;
 import tools.jackson.core.JacksonException;
 
 /**
- * A backup is the state of a cluster at one revision, sealed as a whole. The file has the magic, the version, the
- * length of the header and the header in clear, the length of the rest and the rest, which is the snapshot under a key
- * that follows from the cluster's sealing key. The header is associated data, so it cannot be altered either. The
- * sealing key is not in it. Immutable.
+ * An encrypted copy of the cluster state at one revision. Immutable.
+ *
+ * <p>The file contains the magic bytes, the format version, a length-prefixed plaintext header and a length-prefixed
+ * snapshot, encrypted with a key derived from the sealing key. The header is authenticated as associated data. The
+ * sealing key itself is not included.
  */
 public final class Backup {
-    /** The largest backup that is written or read, in bytes. */
+    /** The maximum size of a backup, in bytes. */
     public static final int MAX_BYTES = 512 << 20;
 
     private static final byte[] MAGIC = "WGFBACKUP".getBytes(StandardCharsets.US_ASCII);
     private static final byte VERSION = 1;
-    private static final int MAX_HEADER = 4096;
+    private static final int MAX_HEADER_BYTES = 4096;
     private static final String PURPOSE = "backup";
 
     /**
-     * The part of a backup that anyone may read, and may believe once the backup was opened.
+     * The plaintext header of a backup, which can be trusted only after the backup has been decrypted.
      *
-     * @param taken the time at which it was made, by the clock of the manager that made it
-     * @param digest SHA-256 over the whole state
-     * @param level the level whose commands a program must know to go on with it
-     * @param sealedUnder names the sealing key ({@link Sealer#fingerprint})
+     * @param taken the creation time, by the clock of the manager that made the backup
+     * @param digest the SHA-256 of the state
+     * @param level the feature level required to restore the backup
+     * @param sealedUnder the {@link Sealer#fingerprint} of the sealing key
      */
     public record Header(
             ClusterId cluster,
@@ -68,7 +69,11 @@ public final class Backup {
         this.sealed = sealed;
     }
 
-    /** @throws BackupException if the state is too large, or of no cluster */
+    /**
+     * Encodes and encrypts a state as a backup file.
+     *
+     * @throws BackupException if the state is too large or has no cluster
+     */
     public static byte[] seal(State state, Sealer sealer, Instant now) {
         Cluster cluster = state.cluster();
         if (cluster == null) {
@@ -83,23 +88,23 @@ public final class Backup {
                 Bytes.sha256(snapshot),
                 cluster.level(),
                 sealer.fingerprint());
-        byte[] head = Json.mapper().writeValueAsBytes(header);
+        byte[] headerBytes = Json.mapper().writeValueAsBytes(header);
         byte[] sealed = sealer.derived(PURPOSE)
-                .seal(new String(head, StandardCharsets.UTF_8), snapshot)
+                .seal(new String(headerBytes, StandardCharsets.UTF_8), snapshot)
                 .toArray();
-        long size = MAGIC.length + 1L + Integer.BYTES + head.length + Integer.BYTES + sealed.length;
+        long size = MAGIC.length + 1L + Integer.BYTES + headerBytes.length + Integer.BYTES + sealed.length;
         if (size > MAX_BYTES) {
             throw new BackupException("the state is too large for a backup: " + size + " of " + MAX_BYTES + " bytes");
         }
         ByteBuffer out = ByteBuffer.allocate((int) size);
-        out.put(MAGIC).put(VERSION).putInt(head.length).put(head);
+        out.put(MAGIC).put(VERSION).putInt(headerBytes.length).put(headerBytes);
         return out.putInt(sealed.length).put(sealed).array();
     }
 
     /**
-     * Reads the part in clear; of the rest only the size is looked at.
+     * Parses the plaintext header and checks the length of the encrypted payload.
      *
-     * @throws BackupException if it is no whole backup that this version reads
+     * @throws BackupException if the file is incomplete or has an unsupported format
      */
     public static Backup parse(byte[] file) {
         if (file.length < MAGIC.length + 1 || !Arrays.equals(MAGIC, 0, MAGIC.length, file, 0, MAGIC.length)) {
@@ -110,8 +115,8 @@ public final class Backup {
         if (version != VERSION) {
             throw new BackupException("a backup of version " + version + "; this program reads version " + VERSION);
         }
-        String text = new String(part(in, MAX_HEADER), StandardCharsets.UTF_8);
-        Bytes sealed = Bytes.of(part(in, MAX_BYTES));
+        String text = new String(readSection(in, MAX_HEADER_BYTES), StandardCharsets.UTF_8);
+        Bytes sealed = Bytes.of(readSection(in, MAX_BYTES));
         if (in.hasRemaining()) {
             throw new BackupException("the backup is damaged: " + in.remaining() + " bytes too many");
         }
@@ -122,7 +127,7 @@ public final class Backup {
         }
     }
 
-    private static byte[] part(ByteBuffer in, int limit) {
+    private static byte[] readSection(ByteBuffer in, int limit) {
         int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
         if (length > limit) {
             throw new BackupException("the backup is damaged: a part has " + length + " bytes");
@@ -130,20 +135,20 @@ public final class Backup {
         if (length < 0 || length > in.remaining()) {
             throw new BackupException("the backup is cut off after " + in.limit() + " bytes");
         }
-        byte[] part = new byte[length];
-        in.get(part);
-        return part;
+        byte[] section = new byte[length];
+        in.get(section);
+        return section;
     }
 
-    /** Returns what the backup says of itself; to be believed only after {@link #open}. */
+    /** Returns the header, which is unauthenticated until {@link #open} succeeds. */
     public Header header() {
         return header;
     }
 
     /**
-     * Opens it and verifies all that can be: authenticity, digest, audit chain, and that this version knows all of it.
+     * Decrypts the backup and verifies its authenticity, digest, audit log and feature level.
      *
-     * @throws BackupException if anything is wrong
+     * @throws BackupException if any check fails
      */
     public State open(Sealer sealer) {
         if (!sealer.fingerprint().equals(header.sealedUnder())) {
@@ -177,12 +182,12 @@ public final class Backup {
             throw new BackupException("the state in the backup has not the digest that the backup names");
         }
         Cluster cluster = state.cluster();
-        boolean same = cluster != null
+        boolean matchesHeader = cluster != null
                 && cluster.id().equals(header.cluster())
                 && cluster.epoch() == header.epoch()
                 && cluster.level() == header.level()
                 && state.revision().equals(header.revision());
-        if (!same) {
+        if (!matchesHeader) {
             throw new BackupException("the state in the backup is another than the backup names");
         }
         if (!state.audit().isWhole() || !state.routine().isWhole()) {

@@ -2,7 +2,7 @@ package io.wgfabric.core.backup;
 
 import org.jspecify.annotations.Nullable;
 
-/** A backup that cannot be used; the message is one line that says why. Trying again will not help. */
+/** Thrown when a backup cannot be created or read. The message is one line. Retrying does not help. */
 public final class BackupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -1,4 +1,4 @@
-/** The whole state of a cluster in one file. */
+/** Encrypted single-file backups of the cluster state. */
 @NullMarked
 package io.wgfabric.core.backup;
 

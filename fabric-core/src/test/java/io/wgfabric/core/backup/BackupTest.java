@@ -39,16 +39,16 @@ class BackupTest {
         return commands.state;
     }
 
-    private String refusal(byte[] bytes) {
-        BackupException refused =
+    private String restoreError(byte[] bytes) {
+        BackupException thrown =
                 assertThrows(BackupException.class, () -> Backup.parse(bytes).open(sealer));
-        String message = String.valueOf(refused.getMessage());
+        String message = String.valueOf(thrown.getMessage());
         assertEquals(1, message.lines().count(), message);
         return message;
     }
 
     @Test
-    void whatIsRestoredIsWhatWasBackedUp() {
+    void restoresOriginalState() {
         Backup backup = Backup.parse(file);
 
         assertEquals(state, backup.open(sealer));
@@ -59,7 +59,7 @@ class BackupTest {
     }
 
     @Test
-    void stateIsNotInClear() {
+    void encryptsState() {
         String text = new String(file, StandardCharsets.ISO_8859_1);
 
         assertTrue(text.startsWith("WGFBACKUP"));
@@ -68,73 +68,73 @@ class BackupTest {
     }
 
     @Test
-    void keyOfAnotherClusterIsNamedAsSuch() {
+    void wrongKeyErrorNamesRequiredKey() {
         Sealer other = new Sealer(Sealer.generateKey());
 
-        BackupException refused =
+        BackupException thrown =
                 assertThrows(BackupException.class, () -> Backup.parse(file).open(other));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains(sealer.fingerprint()));
+        assertTrue(String.valueOf(thrown.getMessage()).contains(sealer.fingerprint()));
         assertNotEquals(sealer.fingerprint(), other.fingerprint());
     }
 
-    /** Nothing is restored after one bit was turned, wherever it is in the header or the rest. */
+    /** A single flipped bit in the header or payload must prevent the restore. */
     @Test
-    void anyAlteredByteIsRefused() {
-        for (int at = 0; at < file.length; at += at < 400 ? 1 : 97) {
+    void rejectsAnyModifiedByte() {
+        for (int offset = 0; offset < file.length; offset += offset < 400 ? 1 : 97) {
             byte[] altered = file.clone();
-            altered[at] ^= 1;
-            String message = refusal(altered);
+            altered[offset] ^= 1;
+            String message = restoreError(altered);
             assertFalse(message.contains("null"), message);
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 5, 9, 10, 13, 100, 2_000})
-    void cutOffBackupIsRefused(int length) {
-        String message = refusal(Arrays.copyOf(file, length));
+    void rejectsTruncatedBackup(int length) {
+        String message = restoreError(Arrays.copyOf(file, length));
 
         assertTrue(message.contains(length < 10 ? "no backup" : "cut off"), message);
     }
 
     @Test
-    void moreThanABackupIsRefused() {
-        assertTrue(refusal(Arrays.copyOf(file, file.length + 1)).contains("too many"));
+    void rejectsTrailingBytes() {
+        assertTrue(restoreError(Arrays.copyOf(file, file.length + 1)).contains("too many"));
     }
 
     @Test
-    void newerVersionIsRefused() {
+    void rejectsNewerFormatVersion() {
         byte[] newer = file.clone();
         newer[9] = 2;
 
-        assertTrue(refusal(newer).contains("version 2"));
+        assertTrue(restoreError(newer).contains("version 2"));
     }
 
     @Test
-    void brokenAuditChainIsRefused() {
+    void rejectsBrokenAuditChain() {
         AuditChain audit = state.audit();
         AuditChain gap = new AuditChain(audit.entries().minus(2L), audit.count(), audit.last());
         State broken = States.with(state, Objects.requireNonNull(state.cluster()), gap);
 
-        assertTrue(refusal(Backup.seal(broken, sealer, NOW)).contains("audit chain"));
+        assertTrue(restoreError(Backup.seal(broken, sealer, NOW)).contains("audit chain"));
     }
 
     @Test
-    void clusterOfAHigherLevelIsRefused() {
+    void rejectsUnsupportedFeatureLevel() {
         Cluster c = Objects.requireNonNull(state.cluster());
-        Cluster ahead = new Cluster(c.id(), c.epoch(), 99, c.pools(), c.caCertificate(), c.created());
+        Cluster newer = new Cluster(c.id(), c.epoch(), 99, c.pools(), c.caCertificate(), c.created());
 
-        assertTrue(refusal(Backup.seal(States.with(state, ahead, state.audit()), sealer, NOW))
+        assertTrue(restoreError(Backup.seal(States.with(state, newer, state.audit()), sealer, NOW))
                 .contains("level 99"));
     }
 
     @Test
-    void derivedKeysDiffer() {
+    void derivedKeysDifferByPurpose() {
         byte[] secret = {1, 2, 3};
-        Sealer one = sealer.derived("one");
+        Sealer derived = sealer.derived("one");
 
-        assertArrayEquals(secret, sealer.derived("one").open("x", one.seal("x", secret)));
-        assertThrows(RuntimeException.class, () -> sealer.derived("two").open("x", one.seal("x", secret)));
-        assertThrows(RuntimeException.class, () -> sealer.open("x", one.seal("x", secret)));
+        assertArrayEquals(secret, sealer.derived("one").open("x", derived.seal("x", secret)));
+        assertThrows(RuntimeException.class, () -> sealer.derived("two").open("x", derived.seal("x", secret)));
+        assertThrows(RuntimeException.class, () -> sealer.open("x", derived.seal("x", secret)));
     }
 }

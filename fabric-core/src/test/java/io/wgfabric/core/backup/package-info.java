@@ -1,4 +1,4 @@
-/** Tests of backups. */
+/** Tests for the backup file format. */
 @NullMarked
 package io.wgfabric.core.backup;
 
