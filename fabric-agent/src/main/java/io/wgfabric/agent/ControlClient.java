@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
@@ -250,7 +250,7 @@ public final class ControlClient {
             return answer.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return Records.readAnswer(response.body(), answer);
+            return RecordCodec.readResponse(response.body(), answer);
         } catch (JacksonException e) {
             throw new ControlException(
                     response.status(), "unreadable", "manager " + manager + " gave an answer that cannot be read", e);
@@ -326,7 +326,7 @@ public final class ControlClient {
                 .header("Content-Type", "application/json")
                 .method(
                         method,
-                        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Records.write(body)))
+                        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(RecordCodec.write(body)))
                 .build();
     }
 

@@ -4,7 +4,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.EOFException;
 import java.io.IOException;
@@ -74,7 +74,7 @@ public final class ControlException extends RuntimeException {
         StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " answered with status " + status;
         try {
-            Map<String, String> problem = Records.scalars(body);
+            Map<String, String> problem = RecordCodec.scalars(body);
             String type = problem.getOrDefault("type", "");
             slug = type.isEmpty() ? slug : type.substring(type.lastIndexOf(':') + 1);
             detail = problem.getOrDefault("detail", detail);

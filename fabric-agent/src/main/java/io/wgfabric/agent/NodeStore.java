@@ -10,7 +10,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.crypto.Certificates;
@@ -488,7 +488,7 @@ public final class NodeStore {
     }
 
     void write(String name, Object value) throws IOException {
-        AtomicFiles.write(folder.resolve(name), Records.write(value));
+        AtomicFiles.write(folder.resolve(name), RecordCodec.write(value));
     }
 
     <T> T read(String name, Class<T> type) throws IOException {
@@ -497,7 +497,7 @@ public final class NodeStore {
 
     private <T> T read(String name, byte[] bytes, Class<T> type) throws IOException {
         try {
-            return Records.read(bytes, type);
+            return RecordCodec.read(bytes, type);
         } catch (JacksonException e) {
             throw damaged(name, e);
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.wire.JoinAnswer;
@@ -39,11 +39,11 @@ public final class Preload extends Thread {
                 tls.init(null, new TrustManager[0], null);
                 tls.createSSLEngine();
                 ProxySelector.getDefault();
-                Records.prepare(JoinRequest.class);
-                Records.prepare(JoinAnswer.class);
+                RecordCodec.warmUp(JoinRequest.class);
+                RecordCodec.warmUp(JoinAnswer.class);
             }
-            Records.prepare(Netmap.class);
-            Records.prepare(NetmapDelta.class);
+            RecordCodec.warmUp(Netmap.class);
+            RecordCodec.warmUp(NetmapDelta.class);
             CertificateFactory.getInstance("X.509");
         } catch (GeneralSecurityException e) {
             // Whoever needs it says what is missing.

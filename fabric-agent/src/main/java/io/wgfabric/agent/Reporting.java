@@ -12,7 +12,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.manager.Failover;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -455,7 +455,7 @@ final class Reporting {
         if (answer.isBlank()) {
             return false;
         }
-        HeartbeatAnswer read = Records.readAnswer(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
+        HeartbeatAnswer read = RecordCodec.readResponse(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
         duty = read.duty();
         gateway.call(duty == null ? List.of() : duty.calls());
         Endpoint seen = read.seen();

@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.SignedDelta;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.io.BufferedReader;
@@ -212,7 +212,7 @@ final class Watch implements AutoCloseable {
         }
         Line line;
         try {
-            line = Records.readAnswer(text.getBytes(StandardCharsets.UTF_8), Line.class);
+            line = RecordCodec.readResponse(text.getBytes(StandardCharsets.UTF_8), Line.class);
         } catch (JacksonException e) {
             throw new IOException("a manager sent a line that cannot be read", e);
         }

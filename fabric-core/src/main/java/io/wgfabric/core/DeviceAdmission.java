@@ -18,7 +18,7 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.JoinTokens;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
@@ -254,7 +254,7 @@ public final class DeviceAdmission {
     private CompletionStage<GatewayList> updateGateways(
             Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
-        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Records.write(spec));
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), RecordCodec.write(spec));
         return fabric.submitOrRecall(actor, new RequestId("gateways:" + hash.hex()), view -> {
                     try {
                         return command.apply(view);

@@ -23,7 +23,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Keys;
@@ -166,7 +166,8 @@ class EmbeddedFabricTest {
 
     @Test
     void stateContainsNoPlaintextPrivateKeys() {
-        String state = new String(Codec.encode(((StateView) fabric.fabric().view()).state()), StandardCharsets.UTF_8);
+        String state =
+                new String(StateCodec.encode(((StateView) fabric.fabric().view()).state()), StandardCharsets.UTF_8);
         assertTrue(state.contains("authority-key"));
         // The Base64 prefixes of DER-encoded PKCS #8 keys.
         assertFalse(state.contains("MIGHAgEA") || state.contains("MC4CAQAw") || state.contains("MEECAQAw"), state);

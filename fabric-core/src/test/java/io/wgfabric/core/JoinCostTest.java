@@ -29,7 +29,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.Selector;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.Keys;
 import io.wgfabric.core.crypto.Sealer;
@@ -162,7 +162,7 @@ class JoinCostTest {
         int commandsBefore = commands;
         long commandBytesBefore = commandBytes;
         long signatures = fabric.keyring().signer().signatures();
-        long decodes = Codec.decodings();
+        long decodes = StateCodec.decodeCount();
         long deltaBytes = 0;
         long managerAllocation = 0;
         long watcherAllocation = 0;
@@ -185,7 +185,7 @@ class JoinCostTest {
         return new JoinCost(
                 (double) (commands - commandsBefore) / JOINS,
                 (double) (commandBytes - commandBytesBefore) / JOINS,
-                (double) (Codec.decodings() - decodes) / JOINS,
+                (double) (StateCodec.decodeCount() - decodes) / JOINS,
                 (double) (fabric.keyring().signer().signatures() - signatures) / JOINS,
                 (double) deltaBytes / JOINS,
                 (double) managerAllocation / JOINS,

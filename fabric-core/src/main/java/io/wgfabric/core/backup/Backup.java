@@ -4,9 +4,9 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Revision;
-import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.state.Levels;
@@ -79,7 +79,7 @@ public final class Backup {
         if (cluster == null) {
             throw new BackupException("there is no cluster yet");
         }
-        byte[] snapshot = Codec.encode(state);
+        byte[] snapshot = StateCodec.encode(state);
         Header header = new Header(
                 cluster.id(),
                 cluster.epoch(),
@@ -168,7 +168,7 @@ public final class Backup {
         }
         State state;
         try {
-            state = Codec.decodeState(snapshot);
+            state = StateCodec.decodeState(snapshot);
         } catch (CodecException e) {
             throw new BackupException("this program cannot read the state in the backup: " + e.getMessage(), e);
         }
@@ -178,7 +178,7 @@ public final class Backup {
 
     private void verify(State state, byte[] snapshot) {
         if (!Bytes.sha256(snapshot).equals(header.digest())
-                || !Codec.digest(state).equals(header.digest())) {
+                || !StateCodec.digest(state).equals(header.digest())) {
             throw new BackupException("the state in the backup has not the digest that the backup names");
         }
         Cluster cluster = state.cluster();

@@ -1,6 +1,6 @@
 package io.wgfabric.core.codec;
 
-/** Bytes that this version cannot read. Reading them again will not help; a newer version may. */
+/** Thrown when replicated data cannot be decoded. Retrying does not help, but upgrading may. */
 public final class CodecException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -19,16 +19,16 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a mapper of Jackson 2 read and write the fabric's values as the REST interface does. It is a service, so {@code
- * findAndRegisterModules()} finds it. The application brings Jackson 2; this library does not.
+ * A Jackson 2 module that reads and writes fabric types in the REST API's JSON format. {@code findAndRegisterModules()}
+ * discovers it as a service. The application must provide the Jackson 2 dependency.
  */
 public final class Jackson2Module extends com.fasterxml.jackson.databind.Module {
-    /** Makes the module, which has no settings. */
+    /** Creates the module. */
     public Jackson2Module() {}
 
     @Override
     public String getModuleName() {
-        return ForeignJson.NAME;
+        return JacksonBridge.MODULE_NAME;
     }
 
     @Override
@@ -38,9 +38,9 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
 
     @Override
     public void setupModule(SetupContext setup) {
-        setup.addSerializers(new Writers());
-        setup.addDeserializers(new Readers());
-        setup.addKeyDeserializers((type, config, bean) -> !ForeignJson.isValue(type.getRawClass())
+        setup.addSerializers(new FabricSerializers());
+        setup.addDeserializers(new FabricDeserializers());
+        setup.addKeyDeserializers((type, config, bean) -> !JacksonBridge.isFabricType(type.getRawClass())
                 ? null
                 : new KeyDeserializer() {
                     @Override
@@ -50,41 +50,41 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
                 });
     }
 
-    private static Object read(@Nullable Object plain, Class<?> type, JsonParser in) throws IOException {
-        return ForeignJson.read(plain, type, why -> MismatchedInputException.from(in, type, why));
+    private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) throws IOException {
+        return JacksonBridge.fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
-    private static final class Writers extends Serializers.Base {
+    private static final class FabricSerializers extends Serializers.Base {
         @Override
         public @Nullable JsonSerializer<?> findSerializer(
                 SerializationConfig config, JavaType type, BeanDescription bean) {
-            return !ForeignJson.isValue(type.getRawClass())
+            return !JacksonBridge.isFabricType(type.getRawClass())
                     ? null
                     : new JsonSerializer<Object>() {
                         @Override
                         public void serialize(Object value, JsonGenerator out, SerializerProvider provider)
                                 throws IOException {
-                            provider.defaultSerializeValue(ForeignJson.plain(value), out);
+                            provider.defaultSerializeValue(JacksonBridge.toUntyped(value), out);
                         }
                     };
         }
     }
 
-    private static final class Readers extends Deserializers.Base {
+    private static final class FabricDeserializers extends Deserializers.Base {
         @Override
         public @Nullable JsonDeserializer<?> findBeanDeserializer(
                 JavaType type, DeserializationConfig config, BeanDescription bean) {
-            return readerOf(type.getRawClass());
+            return deserializerFor(type.getRawClass());
         }
 
         @Override
         public @Nullable JsonDeserializer<?> findEnumDeserializer(
                 Class<?> type, DeserializationConfig config, BeanDescription bean) {
-            return readerOf(type);
+            return deserializerFor(type);
         }
 
-        private static @Nullable JsonDeserializer<?> readerOf(Class<?> type) {
-            return !ForeignJson.isValue(type)
+        private static @Nullable JsonDeserializer<?> deserializerFor(Class<?> type) {
+            return !JacksonBridge.isFabricType(type)
                     ? null
                     : new JsonDeserializer<Object>() {
                         @Override

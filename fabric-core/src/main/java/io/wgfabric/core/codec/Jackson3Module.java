@@ -20,16 +20,16 @@ import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.ser.Serializers;
 
 /**
- * Lets a mapper of Jackson 3 read and write the fabric's values as the REST interface does. It is a service, so {@code
- * findAndAddModules()} and Spring Boot find it by themselves.
+ * A Jackson 3 module that reads and writes fabric types in the REST API's JSON format. {@code findAndAddModules()} and
+ * Spring Boot discover it as a service.
  */
 public final class Jackson3Module extends JacksonModule {
-    /** Makes the module, which has no settings. */
+    /** Creates the module. */
     public Jackson3Module() {}
 
     @Override
     public String getModuleName() {
-        return ForeignJson.NAME;
+        return JacksonBridge.MODULE_NAME;
     }
 
     @Override
@@ -39,9 +39,9 @@ public final class Jackson3Module extends JacksonModule {
 
     @Override
     public void setupModule(SetupContext setup) {
-        setup.addSerializers(new Writers());
-        setup.addDeserializers(new Readers());
-        setup.addKeyDeserializers((type, config, bean) -> !ForeignJson.isValue(type.getRawClass())
+        setup.addSerializers(new FabricSerializers());
+        setup.addDeserializers(new FabricDeserializers());
+        setup.addKeyDeserializers((type, config, bean) -> !JacksonBridge.isFabricType(type.getRawClass())
                 ? null
                 : new KeyDeserializer() {
                     @Override
@@ -51,20 +51,20 @@ public final class Jackson3Module extends JacksonModule {
                 });
     }
 
-    private static Object read(@Nullable Object plain, Class<?> type, JsonParser in) {
-        return ForeignJson.read(plain, type, why -> MismatchedInputException.from(in, type, why));
+    private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) {
+        return JacksonBridge.fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
-    private static final class Writers extends Serializers.Base {
+    private static final class FabricSerializers extends Serializers.Base {
         @Override
         public @Nullable ValueSerializer<?> findSerializer(
                 SerializationConfig config, JavaType type, BeanDescription.Supplier bean, JsonFormat.Value format) {
-            return !ForeignJson.isValue(type.getRawClass())
+            return !JacksonBridge.isFabricType(type.getRawClass())
                     ? null
                     : new ValueSerializer<Object>() {
                         @Override
                         public void serialize(Object value, JsonGenerator out, SerializationContext context) {
-                            context.writeValue(out, ForeignJson.plain(value));
+                            context.writeValue(out, JacksonBridge.toUntyped(value));
                         }
                     };
         }
@@ -76,16 +76,16 @@ public final class Jackson3Module extends JacksonModule {
         }
     }
 
-    private static final class Readers extends Deserializers.Base {
+    private static final class FabricDeserializers extends Deserializers.Base {
         @Override
         public boolean hasDeserializerFor(DeserializationConfig config, Class<?> type) {
-            return ForeignJson.isValue(type);
+            return JacksonBridge.isFabricType(type);
         }
 
         @Override
         public @Nullable ValueDeserializer<?> findBeanDeserializer(
                 JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
-            return !ForeignJson.isValue(type.getRawClass())
+            return !JacksonBridge.isFabricType(type.getRawClass())
                     ? null
                     : new ValueDeserializer<Object>() {
                         @Override

@@ -21,21 +21,21 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
 /**
- * The one JSON dialect: records by their components in order, values as the text they parse, bytes in Base64, times in
- * ISO 8601. Reading is strict: an unknown field, a missing primitive or anything after the value is an error.
+ * The project-wide JSON mapper: record components in declaration order, value types as strings, bytes in Base64 and
+ * times in ISO 8601. Parsing is strict: unknown fields, missing primitives and trailing tokens are errors.
  */
 public final class Json {
     private static final JsonMapper MAPPER = build();
 
     private Json() {}
 
-    /** Returns the mapper, which is shared and immutable. */
+    /** Returns the shared, immutable mapper. */
     public static JsonMapper mapper() {
         return MAPPER;
     }
 
     private static JsonMapper build() {
-        return JsonMapper.builder(Records.FACTORY)
+        return JsonMapper.builder(RecordCodec.FACTORY)
                 .changeDefaultVisibility(visibility -> visibility
                         .withFieldVisibility(Visibility.ANY)
                         .withGetterVisibility(Visibility.NONE)
@@ -44,16 +44,16 @@ public final class Json {
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                .addMixIn(Command.class, TypeTags.Commands.class)
-                .addMixIn(Event.class, TypeTags.Events.class)
-                .addMixIn(Outcome.class, TypeTags.Outcomes.class)
-                .addModule(values())
+                .addMixIn(Command.class, TypeTags.CommandMixin.class)
+                .addMixIn(Event.class, TypeTags.EventMixin.class)
+                .addMixIn(Outcome.class, TypeTags.OutcomeMixin.class)
+                .addModule(valueTypesModule())
                 .build();
     }
 
-    private static SimpleModule values() {
+    private static SimpleModule valueTypesModule() {
         SimpleModule module = new SimpleModule("fabric-values");
-        Records.TEXTS.forEach(text -> value(module, text));
+        RecordCodec.STRING_FORMATS.forEach(format -> register(module, format));
         module.addKeyDeserializer(NodeId.class, new KeyDeserializer() {
             @Override
             public Object deserializeKey(String key, DeserializationContext context) {
@@ -89,19 +89,19 @@ public final class Json {
         return module;
     }
 
-    private static <T> void value(SimpleModule module, Records.Text<T> form) {
-        module.addSerializer(form.type(), new ValueSerializer<T>() {
+    private static <T> void register(SimpleModule module, RecordCodec.StringFormat<T> format) {
+        module.addSerializer(format.type(), new ValueSerializer<T>() {
             @Override
             public void serialize(T value, JsonGenerator out, SerializationContext context) {
-                out.writeString(form.format().apply(value));
+                out.writeString(format.format().apply(value));
             }
         });
-        module.addDeserializer(form.type(), new ValueDeserializer<T>() {
+        module.addDeserializer(format.type(), new ValueDeserializer<T>() {
             @Override
             public T deserialize(JsonParser in, DeserializationContext context) {
                 String text = in.getString();
                 try {
-                    return form.parse().apply(text);
+                    return format.parse().apply(text);
                 } catch (IllegalArgumentException e) {
                     String message = e.getMessage();
                     return context.reportInputMismatch(this, "%s", message == null ? "bad value" : message);

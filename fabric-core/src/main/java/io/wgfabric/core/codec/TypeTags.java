@@ -13,16 +13,16 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.annotation.JsonTypeIdResolver;
 import tools.jackson.databind.jsontype.impl.TypeIdResolverBase;
 
-/** The tags in JSON by which the log and the web tell commands, events and outcomes apart; a tag never changes. */
+/** Jackson mix-ins that define the JSON type tags of commands, events and outcomes. A tag must never change. */
 final class TypeTags {
     private TypeTags() {}
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.CUSTOM, property = "type")
-    @JsonTypeIdResolver(CommandTags.class)
-    interface Commands {}
+    @JsonTypeIdResolver(CommandTypeResolver.class)
+    interface CommandMixin {}
 
-    /** Reads and writes the tags of the {@link CommandRegistry}. */
-    static final class CommandTags extends TypeIdResolverBase {
+    /** Resolves command type tags through the {@link CommandRegistry}. */
+    static final class CommandTypeResolver extends TypeIdResolverBase {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -73,12 +73,12 @@ final class TypeTags {
         @JsonSubTypes.Type(name = "dns-changed", value = Event.DnsChanged.class),
         @JsonSubTypes.Type(name = "identity-provider-set", value = Event.IdentityProviderSet.class),
     })
-    interface Events {}
+    interface EventMixin {}
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "outcome")
     @JsonSubTypes({
         @JsonSubTypes.Type(name = "accepted", value = Outcome.Accepted.class),
         @JsonSubTypes.Type(name = "rejected", value = Outcome.Rejected.class),
     })
-    interface Outcomes {}
+    interface OutcomeMixin {}
 }

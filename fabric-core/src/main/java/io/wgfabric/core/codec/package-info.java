@@ -1,4 +1,4 @@
-/** Bytes for commands, answers and snapshots, and the one JSON dialect of the fabric. */
+/** JSON serialization of commands, outcomes, snapshots and API messages. */
 @NullMarked
 package io.wgfabric.core.codec;
 

@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -116,7 +116,7 @@ public final class NetmapVerifier {
                 throw new CryptoException("the delta was altered or forged, or is another signer's: its signature is"
                         + " not that of " + have.signer());
             }
-            return lead(have, Records.read(signed.payload(), NetmapDelta.class));
+            return lead(have, RecordCodec.read(signed.payload(), NetmapDelta.class));
         } catch (CryptoException | GapException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
@@ -178,7 +178,7 @@ public final class NetmapVerifier {
             if (!jws.verifySignature()) {
                 throw new CryptoException("the configuration was altered or forged: its signature is wrong");
             }
-            Netmap netmap = Records.read(jws.getPayloadBytes(), Netmap.class);
+            Netmap netmap = RecordCodec.read(jws.getPayloadBytes(), Netmap.class);
             if (!netmap.cluster().equals(cluster)) {
                 throw new CryptoException("the configuration is of cluster " + netmap.cluster());
             }

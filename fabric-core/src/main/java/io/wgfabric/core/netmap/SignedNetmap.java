@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import java.util.List;
 import tools.jackson.core.JacksonException;
@@ -37,7 +37,7 @@ public record SignedNetmap(String base, List<String> deltas) {
 
     private static StateVersion claimed(String line) {
         try {
-            return Records.read(SignedDelta.parse(line).payload(), NetmapDelta.class)
+            return RecordCodec.read(SignedDelta.parse(line).payload(), NetmapDelta.class)
                     .edition();
         } catch (CryptoException | JacksonException e) {
             // A damaged line says nothing.

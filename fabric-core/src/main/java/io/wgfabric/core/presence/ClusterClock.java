@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
 import java.lang.System.Logger;
@@ -171,7 +171,7 @@ public final class ClusterClock implements InstantSource {
         LogStatus status = this.status.get();
         others.keySet().retainAll(status.voters());
         if (status.connected().size() > 1) {
-            broadcast.accept(Records.write(new Told(own.instant(), clocks().areEnough() ? null : true)));
+            broadcast.accept(RecordCodec.write(new Told(own.instant(), clocks().areEnough() ? null : true)));
         }
         Duration ahead = ahead().orElse(Duration.ZERO);
         if (ahead.abs().compareTo(NEAR) <= 0) {
@@ -200,11 +200,11 @@ public final class ClusterClock implements InstantSource {
             }
         }
         try {
-            Told told = Records.read(datagram, Told.class);
+            Told told = RecordCodec.read(datagram, Told.class);
             Duration fresh = Duration.between(steady.instant(), told.clock());
             others.merge(sender, fresh, ClusterClock::newer);
             if (told.asks() != null) {
-                broadcast.accept(Records.write(new Told(own.instant(), null)));
+                broadcast.accept(RecordCodec.write(new Told(own.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {
             LOGGER.log(Level.DEBUG, "{0} tells no time: {1}", sender, e.getMessage());

@@ -1,7 +1,7 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Machine;
@@ -22,26 +22,26 @@ public final class Replay implements Replica {
 
     /** Applies a command of the log to a state. */
     static Machine.Result step(State before, byte[] command) {
-        Envelope envelope = Codec.decodeEnvelope(command);
-        return Machine.apply(before, envelope, Codec.fingerprint(envelope));
+        Envelope envelope = StateCodec.decodeEnvelope(command);
+        return Machine.apply(before, envelope, StateCodec.fingerprint(envelope));
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
         Machine.Result result = step(state, command);
         state = result.state();
-        return Codec.encode(result.outcome());
+        return StateCodec.encode(result.outcome());
     }
 
     @Override
     public Supplier<byte[]> snapshot() {
         State now = state;
-        return () -> Codec.encode(now);
+        return () -> StateCodec.encode(now);
     }
 
     @Override
     public void restore(byte[] snapshot) {
-        state = Codec.decodeState(snapshot);
+        state = StateCodec.decodeState(snapshot);
     }
 
     @Override

@@ -14,7 +14,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.Replica;
@@ -231,13 +231,13 @@ public final class ReplicatedFabric implements Fabric {
         }
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(ready -> log.append(ready, TIMEOUT), appends)
-                .thenApply(Codec::decodeOutcome);
+                .thenApply(StateCodec::decodeOutcome);
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
         boolean agreed = isAt(Levels.AGREED_TIME);
         Instant time = agreed ? clock.agreed().orElse(Envelope.UNKNOWN) : clock.instant();
-        return Codec.encode(new Envelope(
+        return StateCodec.encode(new Envelope(
                 time.truncatedTo(ChronoUnit.MILLIS),
                 actor,
                 request,
@@ -384,7 +384,7 @@ public final class ReplicatedFabric implements Fabric {
         public byte[] apply(long index, byte[] command) {
             Machine.Result result = Replay.step(state, command);
             take(result.state());
-            return Codec.encode(result.outcome());
+            return StateCodec.encode(result.outcome());
         }
 
         /**
@@ -393,21 +393,21 @@ public final class ReplicatedFabric implements Fabric {
          */
         @Override
         public byte[] proposed(String member, byte[] command) {
-            Envelope envelope = Codec.decodeEnvelope(command);
+            Envelope envelope = StateCodec.decodeEnvelope(command);
             return !isAt(Levels.FAIR) || member.equals(envelope.manager())
                     ? command
-                    : Codec.encode(envelope.proposedBy(member));
+                    : StateCodec.encode(envelope.proposedBy(member));
         }
 
         @Override
         public Supplier<byte[]> snapshot() {
             State now = state;
-            return () -> Codec.encode(now);
+            return () -> StateCodec.encode(now);
         }
 
         @Override
         public void restore(byte[] snapshot) {
-            take(Codec.decodeState(snapshot));
+            take(StateCodec.decodeState(snapshot));
         }
 
         /** Takes over a state, or halts before the first command comes that this software may not know. */

@@ -20,7 +20,7 @@ import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.State;
 import java.time.Instant;
 import java.util.Collection;
@@ -176,6 +176,6 @@ public record StateView(State state) implements FabricView {
 
     @Override
     public Bytes digest() {
-        return Codec.digest(state);
+        return StateCodec.digest(state);
     }
 }

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.Commands;
@@ -52,7 +52,7 @@ class BackupTest {
         Backup backup = Backup.parse(file);
 
         assertEquals(state, backup.open(sealer));
-        assertEquals(Codec.digest(state), backup.header().digest());
+        assertEquals(StateCodec.digest(state), backup.header().digest());
         assertEquals(state.revision(), backup.header().revision());
         assertEquals(1, backup.header().epoch());
         assertEquals(NOW, backup.header().taken());

@@ -60,8 +60,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that the golden files hold. A new command needs a line in {@link #commands()}, with every part set, and
- * one more with every part that may be null.
+ * The values stored in the golden files. A new command needs one entry in {@link #commands()} with every field set, and
+ * another with every nullable field null.
  */
 public final class GoldenValues {
     public static final Instant TIME = Instant.parse("2026-01-02T03:04:05.678Z");
@@ -93,7 +93,7 @@ public final class GoldenValues {
     private static final ManagerServices KEY_SERVICES =
             new ManagerServices("m1.example.net:7443", "m1.example.net:7800", 2, bytes(65, 0x65));
 
-    /** A policy with each form of a selector and of ports. */
+    /** An access policy that uses every form of selector and port range. */
     public static final AccessPolicy POLICY = new AccessPolicy(
             new TreeMap<>(Map.of("db", List.of(Selector.parse("tag:db"), Selector.parse("node:db-1")))),
             List.of(
@@ -135,7 +135,7 @@ public final class GoldenValues {
         return PublicKey.of(bytes(PublicKey.BYTES, value).toArray());
     }
 
-    /** Returns commands by the name of the golden file: the tag, and what is special about the command. */
+    /** Returns the commands by golden file name, which is the type tag plus a variant suffix. */
     static Map<String, Command> commands() {
         SortedMap<String, Bytes> secrets = new TreeMap<>();
         secrets.put("authority-key", bytes(40, 0x61));
@@ -310,7 +310,7 @@ public final class GoldenValues {
         return commands;
     }
 
-    /** Returns a command as it stands in the log. */
+    /** Wraps a command in an envelope, as stored in the log. */
     static Envelope envelope(Command command) {
         return new Envelope(
                 TIME,
@@ -320,8 +320,8 @@ public final class GoldenValues {
                 CommandRegistry.requiredLevel(command) < Levels.AGREED_TIME ? null : LATER);
     }
 
-    /** Returns a command as it stands in the log from level 4 on. */
-    static Envelope proposed() {
+    /** Returns an envelope that names its proposer, as stored from feature level 4 on. */
+    static Envelope envelopeWithProposer() {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
 
@@ -363,17 +363,17 @@ public final class GoldenValues {
         return outcomes;
     }
 
-    /** Returns netmaps by the name of the golden file. */
+    /** Returns the netmaps by golden file name. */
     static Map<String, Netmap> netmaps() {
         Map<String, Netmap> netmaps = new TreeMap<>();
         netmaps.put("netmap-1", netmap());
-        netmaps.put("netmap-1-signer", resignedNetmap());
-        netmaps.put("netmap-1-authorities", netmapOfTwoAuthorities());
-        netmaps.put("netmap-1-hubs", ofHubs(null));
-        netmaps.put("netmap-1-rules", ofPolicy(null));
+        netmaps.put("netmap-1-signer", netmapAfterSignerRotation());
+        netmaps.put("netmap-1-authorities", netmapWithTwoCas());
+        netmaps.put("netmap-1-hubs", hubNetmap(null));
+        netmaps.put("netmap-1-rules", policyNetmap(null));
         netmaps.put(
                 "netmap-1-filter",
-                ofPolicy(new Netmap.Spoke(
+                policyNetmap(new Netmap.Spoke(
                         NODE,
                         List.of(),
                         List.of(
@@ -382,7 +382,7 @@ public final class GoldenValues {
                                         List.of(Prefix.parse("10.80.0.0/16")),
                                         List.of(Prefix.parse("0.0.0.0/0")),
                                         List.of(PortRange.parse("tcp/443")))))));
-        netmaps.put("netmap-1-spoke", ofHubs(new Netmap.Spoke(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
+        netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.Spoke(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
         Netmap.Member device = new Netmap.Member(
                 NodeId.of(9),
                 new NodeName("phone"),
@@ -417,30 +417,30 @@ public final class GoldenValues {
     }
 
     static Map<String, NetmapDelta> deltas() {
-        Netmap first = netmap();
-        Netmap.Member manager = first.members().get(0);
-        Netmap.Member peer = first.members().get(1);
-        DigestedNetmap older = DigestedNetmap.of(later(42, List.of(peer, manager), null));
+        Netmap base = netmap();
+        Netmap.Member manager = base.members().get(0);
+        Netmap.Member peer = base.members().get(1);
+        DigestedNetmap older = DigestedNetmap.of(netmapAt(42, List.of(peer, manager), null));
         Map<String, NetmapDelta> deltas = new TreeMap<>();
         deltas.put(
                 "netmap-delta-1",
                 NetmapDelta.between(
-                        older, DigestedNetmap.of(later(43, ofHubs(null).members(), Topology.HUB))));
+                        older, DigestedNetmap.of(netmapAt(43, hubNetmap(null).members(), Topology.HUB))));
         deltas.put(
                 "netmap-delta-1-members",
-                NetmapDelta.between(older, DigestedNetmap.of(later(43, List.of(peer), null))));
+                NetmapDelta.between(older, DigestedNetmap.of(netmapAt(43, List.of(peer), null))));
         return deltas;
     }
 
-    /** Returns a later state of {@link #netmap}; members are in the order of their ids, as in every real one. */
-    private static Netmap later(long revision, List<Netmap.Member> members, @Nullable Topology topology) {
-        Netmap first = netmap();
+    /** Returns a variant of {@link #netmap} at another revision. Members must be sorted by ID, as in real netmaps. */
+    private static Netmap netmapAt(long revision, List<Netmap.Member> members, @Nullable Topology topology) {
+        Netmap base = netmap();
         return new Netmap(
-                first.cluster(),
-                first.epoch(),
+                base.cluster(),
+                base.epoch(),
                 new Revision(revision),
-                first.mtu(),
-                first.pools(),
+                base.mtu(),
+                base.pools(),
                 members,
                 null,
                 null,
@@ -448,32 +448,32 @@ public final class GoldenValues {
                 null);
     }
 
-    /** Returns a netmap after a rotation of the key that signs it. */
-    private static Netmap resignedNetmap() {
-        Netmap first = netmap();
+    /** Returns a netmap after a rotation of the netmap signing key. */
+    private static Netmap netmapAfterSignerRotation() {
+        Netmap base = netmap();
         return new Netmap(
-                first.cluster(),
-                first.epoch(),
-                first.revision(),
-                first.mtu(),
-                first.pools(),
-                first.members(),
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                base.members(),
                 2,
                 null,
                 null,
                 null);
     }
 
-    /** Returns a netmap during a rotation of the authority. */
-    private static Netmap netmapOfTwoAuthorities() {
-        Netmap first = netmap();
+    /** Returns a netmap during a CA rotation. */
+    private static Netmap netmapWithTwoCas() {
+        Netmap base = netmap();
         return new Netmap(
-                first.cluster(),
-                first.epoch(),
-                first.revision(),
-                first.mtu(),
-                first.pools(),
-                first.members(),
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                base.members(),
                 null,
                 List.of(
                         new AuthorityCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)),
@@ -482,18 +482,15 @@ public final class GoldenValues {
                 null);
     }
 
-    /**
-     * Returns a netmap with an access policy, and a node with a tag that it names; as one spoke has it, if there is
-     * one.
-     */
-    private static Netmap ofPolicy(Netmap.@Nullable Spoke spoke) {
-        Netmap first = netmap();
+    /** Returns a netmap with an access policy and a tagged node, optionally for one spoke. */
+    private static Netmap policyNetmap(Netmap.@Nullable Spoke spoke) {
+        Netmap base = netmap();
         return new Netmap(
-                first.cluster(),
-                first.epoch(),
-                first.revision(),
-                first.mtu(),
-                first.pools(),
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
                 List.of(new Netmap.Member(
                         NODE,
                         new NodeName("p7"),
@@ -517,15 +514,15 @@ public final class GoldenValues {
                 null);
     }
 
-    /** Returns a netmap of hubs and routes; as one spoke has it, if there is one. */
-    private static Netmap ofHubs(Netmap.@Nullable Spoke spoke) {
-        Netmap first = netmap();
+    /** Returns a hub-and-spoke netmap with subnet routes, optionally for one spoke. */
+    private static Netmap hubNetmap(Netmap.@Nullable Spoke spoke) {
+        Netmap base = netmap();
         return new Netmap(
-                first.cluster(),
-                first.epoch(),
-                first.revision(),
-                first.mtu(),
-                first.pools(),
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
                 List.of(new Netmap.Member(
                         NODE,
                         new NodeName("p7"),

@@ -24,9 +24,9 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
-import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.AuthorityCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -339,7 +339,7 @@ final class Targets {
         for (Command command : commands) {
             boolean join = command instanceof InternalCommand.JoinNode;
             Actor actor = join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : Commands.SYSTEM;
-            envelopes.add(Codec.encode(new Envelope(Commands.START, actor, new RequestId("fuzz"), command)));
+            envelopes.add(StateCodec.encode(new Envelope(Commands.START, actor, new RequestId("fuzz"), command)));
         }
         return envelopes;
     }
@@ -348,19 +348,19 @@ final class Targets {
     private boolean envelope(byte[] input) {
         Envelope envelope;
         try {
-            envelope = Codec.decodeEnvelope(input);
+            envelope = StateCodec.decodeEnvelope(input);
         } catch (CodecException e) {
             return false;
         }
-        Machine.Result result = Machine.apply(state, envelope, Codec.fingerprint(envelope));
-        assertEquals(result.outcome(), Codec.decodeOutcome(Codec.encode(result.outcome())));
+        Machine.Result result = Machine.apply(state, envelope, StateCodec.fingerprint(envelope));
+        assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         State after = result.state();
         if (result.outcome() instanceof Outcome.Rejected) {
             assertSameBut(after);
             return false;
         }
-        byte[] snapshot = Codec.encode(after);
-        assertArrayEquals(snapshot, Codec.encode(Codec.decodeState(snapshot)));
+        byte[] snapshot = StateCodec.encode(after);
+        assertArrayEquals(snapshot, StateCodec.encode(StateCodec.decodeState(snapshot)));
         return true;
     }
 
@@ -371,7 +371,7 @@ final class Targets {
 
     private static boolean outcome(byte[] input) {
         try {
-            Codec.encode(Codec.decodeOutcome(input));
+            StateCodec.encode(StateCodec.decodeOutcome(input));
             return true;
         } catch (CodecException e) {
             return false;
@@ -379,12 +379,15 @@ final class Targets {
     }
 
     private static List<byte[]> snapshots() {
-        return List.of(Codec.encode(GoldenState.state()), Codec.encode(GoldenState.sealed()), Codec.encode(state()));
+        return List.of(
+                StateCodec.encode(GoldenState.state()),
+                StateCodec.encode(GoldenState.sealed()),
+                StateCodec.encode(state()));
     }
 
     private static boolean snapshot(byte[] input) {
         try {
-            Codec.decodeState(input);
+            StateCodec.decodeState(input);
             return true;
         } catch (CodecException e) {
             return false;

@@ -21,7 +21,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,10 +69,10 @@ public final class Commands {
 
     /** Applies an envelope that went through the codec, as the log would bring it. */
     public Outcome apply(Envelope envelope) {
-        Envelope decoded = Codec.decodeEnvelope(Codec.encode(envelope));
-        Machine.Result result = Machine.apply(state, decoded, Codec.fingerprint(decoded));
+        Envelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
+        Machine.Result result = Machine.apply(state, decoded, StateCodec.fingerprint(decoded));
         state = result.state();
-        return Codec.decodeOutcome(Codec.encode(result.outcome()));
+        return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
     }
 
     public TokenId token(long id, Role role, int uses) {

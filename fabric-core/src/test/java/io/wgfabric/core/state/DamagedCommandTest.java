@@ -25,9 +25,9 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.StateCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,19 +95,20 @@ class DamagedCommandTest {
         machine.join(token, 1).orThrow();
         machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
         Envelope envelope = new Envelope(machine.now, SYSTEM, new RequestId("damaged"), command);
-        JsonNode whole = Json.mapper().readTree(Codec.encode(envelope));
+        JsonNode whole = Json.mapper().readTree(StateCodec.encode(envelope));
         List<byte[]> damaged = new ArrayList<>();
         for (Runnable damage : damages(whole)) {
             damage.run();
             damaged.add(Json.mapper().writeValueAsBytes(whole));
-            ((ObjectNode) whole).setAll((ObjectNode) Json.mapper().readTree(Codec.encode(envelope)));
+            ((ObjectNode) whole).setAll((ObjectNode) Json.mapper().readTree(StateCodec.encode(envelope)));
         }
         assertTrue(damaged.size() > 3);
         for (byte[] bytes : damaged) {
             try {
-                Envelope decoded = Codec.decodeEnvelope(bytes);
+                Envelope decoded = StateCodec.decodeEnvelope(bytes);
                 assertDoesNotThrow(
-                        () -> Machine.apply(machine.state, decoded, Codec.fingerprint(decoded)), decoded.toString());
+                        () -> Machine.apply(machine.state, decoded, StateCodec.fingerprint(decoded)),
+                        decoded.toString());
             } catch (CodecException e) {
                 assertTrue(String.valueOf(e.getMessage()).startsWith("cannot read"));
             }

@@ -17,7 +17,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -147,6 +147,6 @@ class DeviceRulesTest {
                                 NodeId.of(3), commands.node(2).routing().approved(), true))
                 .orThrow();
         assertEquals(List.of(), commands.node(3).routing().activeRoutes());
-        assertEquals(commands.state, Codec.decodeState(Codec.encode(commands.state)));
+        assertEquals(commands.state, StateCodec.decodeState(StateCodec.encode(commands.state)));
     }
 }

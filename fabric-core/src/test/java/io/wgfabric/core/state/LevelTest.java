@@ -21,8 +21,8 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.CodecException;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import java.nio.charset.StandardCharsets;
@@ -141,7 +141,8 @@ class LevelTest {
     void snapshotKeepsTheLevel() {
         raise(2).orThrow();
 
-        Cluster cluster = Codec.decodeState(Codec.encode(machine.state)).cluster();
+        Cluster cluster =
+                StateCodec.decodeState(StateCodec.encode(machine.state)).cluster();
 
         assertEquals(2, assertNotNullAnd(cluster).level());
     }
@@ -191,7 +192,7 @@ class LevelTest {
         InProcessLog log = new InProcessLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> Commands.START)) {
             submit(fabric, "first", bootstrap());
-            byte[] known = Codec.encode(
+            byte[] known = StateCodec.encode(
                     new Envelope(Commands.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")

@@ -19,8 +19,8 @@ import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
@@ -180,7 +180,7 @@ class PresharedKeysTest {
         rotate(1);
         String after = Json.mapper().writeValueAsString(netmap());
         assertTrue(after.contains("\"mainGeneration\":1,\"spareGeneration\":1"), after);
-        assertEquals(commands.state, Codec.decodeState(Codec.encode(commands.state)));
+        assertEquals(commands.state, StateCodec.decodeState(StateCodec.encode(commands.state)));
     }
 
     private Netmap netmap() {

@@ -16,7 +16,7 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -123,7 +123,7 @@ class QuarantineTest {
         }
         commands.apply(SYSTEM, new Command.RemoveNode(NodeId.of(305), "gone")).orThrow();
         // A manager that was started again has its sets from a snapshot.
-        commands.state = Codec.decodeState(Codec.encode(commands.state));
+        commands.state = StateCodec.decodeState(StateCodec.encode(commands.state));
         commands.apply(SYSTEM, new Command.RevokeToken(few, true)).orThrow();
         assertEquals(
                 "quarantined 9 nodes",

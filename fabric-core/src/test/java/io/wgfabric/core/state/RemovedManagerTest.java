@@ -8,7 +8,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import org.junit.jupiter.api.Test;
 
 class RemovedManagerTest {
@@ -29,7 +29,7 @@ class RemovedManagerTest {
         join(1, Role.MGMT);
         joinAndRemove(2, Role.MGMT);
         joinAndRemove(3, Role.PEER);
-        State restored = Codec.decodeState(Codec.encode(commands.state));
+        State restored = StateCodec.decodeState(StateCodec.encode(commands.state));
         assertEquals(commands.state, restored);
         assertTrue(restored.removed().managers().containsKey(NodeId.of(2)));
         assertFalse(restored.removed().managers().containsKey(NodeId.of(1)));

@@ -11,7 +11,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.replica.StateView;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +48,7 @@ class RemovedNodesTest {
         assertEquals("left", removed.cause());
         assertEquals(itself, removed.by());
         assertEquals("node1", removed.node().name().text());
-        assertEquals(commands.state, Codec.decodeState(Codec.encode(commands.state)));
+        assertEquals(commands.state, StateCodec.decodeState(StateCodec.encode(commands.state)));
     }
 
     @Test

@@ -14,7 +14,7 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.RequestTable.Asked;
 import java.time.Instant;
 import java.util.List;
@@ -83,14 +83,15 @@ class RequestTableTest {
 
         Envelope second =
                 new Envelope(START, Commands.SYSTEM, new RequestId("second"), commands.createToken(2, Role.PEER, 1));
-        Machine.Result refused = Machine.apply(before, second, Codec.fingerprint(second));
+        Machine.Result refused = Machine.apply(before, second, StateCodec.fingerprint(second));
         assertSame(Reason.TOO_MANY_REQUESTS, Commands.reasonOf(refused.outcome()));
         assertSame(before, refused.state(), "nothing is changed, so that the same id may ask again");
         assertEquals(
-                answered, Machine.apply(before, first, Codec.fingerprint(first)).outcome());
+                answered,
+                Machine.apply(before, first, StateCodec.fingerprint(first)).outcome());
 
         Envelope later =
                 new Envelope(START.plus(Limits.OUTCOME_RETENTION), Commands.SYSTEM, second.request(), second.command());
-        assertTrue(Machine.apply(before, later, Codec.fingerprint(later)).outcome() instanceof Outcome.Accepted);
+        assertTrue(Machine.apply(before, later, StateCodec.fingerprint(later)).outcome() instanceof Outcome.Accepted);
     }
 }

@@ -20,7 +20,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,13 +54,13 @@ class SameLogSameStateTest {
             assertEquals(first.apply(envelope), second.apply(envelope), at);
             checkInvariants(first.state, at);
             if (i % 100 == 0) {
-                byte[] snapshot = Codec.encode(first.state);
-                second.state = Codec.decodeState(snapshot);
-                assertArrayEquals(snapshot, Codec.encode(second.state), at);
+                byte[] snapshot = StateCodec.encode(first.state);
+                second.state = StateCodec.decodeState(snapshot);
+                assertArrayEquals(snapshot, StateCodec.encode(second.state), at);
                 assertEquals(first.state, second.state, at);
             }
         }
-        assertEquals(Codec.digest(first.state), Codec.digest(second.state));
+        assertEquals(StateCodec.digest(first.state), StateCodec.digest(second.state));
         checkAudit(first.state);
     }
 

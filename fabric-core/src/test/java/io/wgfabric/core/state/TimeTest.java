@@ -26,7 +26,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,7 +79,7 @@ class TimeTest {
 
         assertEquals(wrong, machine.state.time());
         assertEquals(wrong, machine.state.running());
-        assertFalse(new String(Codec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
+        assertFalse(new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
     }
 
     /** A clock that stands still or has jumped stops no command: answers age by the time that the cluster runs. */
@@ -146,7 +146,7 @@ class TimeTest {
         assertEquals(machine.now.plus(HOUR.multipliedBy(2)), cut.status().until());
         assertTrue(machine.state.addresses().resting().values().stream()
                 .noneMatch(rest -> rest.until().isAfter(machine.now.plus(HOUR))));
-        assertEquals(machine.state, Codec.decodeState(Codec.encode(machine.state)));
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
         machine.now = machine.now.plus(HOUR);
         machine.token(4, Role.PEER, 1);
         assertEquals(Token.State.EXPIRED, stateOf(before));

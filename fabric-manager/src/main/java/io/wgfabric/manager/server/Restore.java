@@ -7,7 +7,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.backup.Backup;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.Replay;
@@ -126,7 +126,7 @@ public final class Restore {
             Reachable reachable = place.withKey(key.managerKey().publicKey());
             folder.saveEpoch(new Epoch(epoch, true, null));
             StoppedLog.create(
-                    folder.raft(), header.cluster().text(), manager.self().text(), Codec.encode(state));
+                    folder.raft(), header.cluster().text(), manager.self().text(), StateCodec.encode(state));
             fabric = ReplicaPlace.open(
                     header.cluster(),
                     epoch,

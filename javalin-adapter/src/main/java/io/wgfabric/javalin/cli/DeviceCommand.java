@@ -8,7 +8,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.wire.Devices.DeviceAdded;
 import io.wgfabric.core.wire.Devices.DeviceConfig;
 import io.wgfabric.core.wire.Devices.DeviceImport;
@@ -181,7 +181,7 @@ final class DeviceCommand {
     }
 
     private static <T> T read(JsonNode answer, Class<T> type) {
-        return Records.readAnswer(answer.toString().getBytes(StandardCharsets.UTF_8), type);
+        return RecordCodec.readResponse(answer.toString().getBytes(StandardCharsets.UTF_8), type);
     }
 
     @Command(

@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.manager.server.Canaries;
 import io.wgfabric.manager.server.CapturedLog;
@@ -55,7 +55,7 @@ class MisplacedSecretTest {
             assertTrue(places > 40, "all routes were asked, not " + places);
             manager.core.refusals().flush(manager.core.fabric(), "test");
             assertEquals(Set.of(), canaries.in(admin.ask("GET", "/metrics").body()));
-            byte[] state = Codec.encode(
+            byte[] state = StateCodec.encode(
                     manager.core.fabric().freshState().toCompletableFuture().join());
             assertEquals(Set.of(), canaries.in(state), "the audit chain is in it");
             assertEquals(Set.of(), canaries.in(log.text()));

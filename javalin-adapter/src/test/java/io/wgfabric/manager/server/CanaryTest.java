@@ -17,7 +17,7 @@ import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.backup.Backup;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.Keys;
@@ -288,7 +288,7 @@ class CanaryTest {
         byte[] backup = ask(server, "GET", "/v1/backup", admin, null);
         places.put("backup", backup);
         byte[] sealed = Arrays.copyOfRange(backup, headers(backup), backup.length);
-        places.put("backup, opened", Codec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
+        places.put("backup, opened", StateCodec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
     }
 
     /** Returns the headers and the body of an answer. */

@@ -11,7 +11,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Levels;
@@ -41,7 +41,7 @@ class HostileManagerTest {
     }
 
     private static byte[] revoking(String request, String pretended) {
-        return Codec.encode(new Envelope(
+        return StateCodec.encode(new Envelope(
                 Instant.EPOCH,
                 Actor.system("test"),
                 new RequestId(request),

@@ -13,7 +13,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.InternalCommand;
@@ -161,7 +161,7 @@ class LevelUpgradeTest {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
             Restored restored = log.restored();
             Entry last = restored.entries().get(restored.entries().size() - 1);
-            byte[] known = Codec.encode(new Envelope(
+            byte[] known = StateCodec.encode(new Envelope(
                     Instant.EPOCH,
                     Actor.system("newer"),
                     new io.wgfabric.api.RequestId("newer"),

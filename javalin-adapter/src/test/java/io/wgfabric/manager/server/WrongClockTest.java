@@ -16,7 +16,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.codec.Records;
+import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.ClusterKeyring;
@@ -194,7 +194,7 @@ class WrongClockTest {
 
             own.ahead = Duration.ofDays(2);
             keeper.look(only.fabric().view(), keyring);
-            clock.told("m2", Records.write(new ClusterClock.Told(Instant.now(), null)));
+            clock.told("m2", RecordCodec.write(new ClusterClock.Told(Instant.now(), null)));
             keeper.look(only.fabric().view(), keyring);
             assertEquals(begins, begins(store.folder()));
 

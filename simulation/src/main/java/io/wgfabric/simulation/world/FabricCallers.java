@@ -6,7 +6,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.InternalCommand;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class FabricCallers {
     private static final Duration PATIENCE = Duration.ofMillis(800);
 
-    /** @param fingerprint the result of {@link Codec#fingerprint} */
+    /** @param fingerprint the result of {@link StateCodec#fingerprint} */
     record Decoded(Envelope envelope, Bytes fingerprint) {}
 
     /** An intention of a caller. */
@@ -94,8 +94,8 @@ final class FabricCallers {
 
     Decoded decode(byte[] command) {
         return decoded.computeIfAbsent(ByteBuffer.wrap(command), bytes -> {
-            Envelope envelope = Codec.decodeEnvelope(command);
-            return new Decoded(envelope, Codec.fingerprint(envelope));
+            Envelope envelope = StateCodec.decodeEnvelope(command);
+            return new Decoded(envelope, StateCodec.fingerprint(envelope));
         });
     }
 
@@ -112,7 +112,7 @@ final class FabricCallers {
         Envelope envelope = process.clock().stamp(wish.actor, wish.request, wish.command);
         waiting.computeIfAbsent(member.id(), id -> new ArrayList<>()).add(wish);
         CompletableFuture<byte[]> unused = process.requests()
-                .append(Codec.encode(envelope), PATIENCE)
+                .append(StateCodec.encode(envelope), PATIENCE)
                 .whenComplete((answer, failure) -> {
                     told.add(() -> heard(member.id(), wish, answer, failure));
                     if (answer != null) {
@@ -126,7 +126,7 @@ final class FabricCallers {
             return; // the caller has ended with its process, and the wish is one of unknown outcome
         }
         if (answer != null) {
-            told(wish, Codec.decodeOutcome(answer));
+            told(wish, StateCodec.decodeOutcome(answer));
         } else if (failure != null) {
             failed(wish, failure);
         }

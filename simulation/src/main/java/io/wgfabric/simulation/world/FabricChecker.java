@@ -10,7 +10,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.InternalCommand;
@@ -83,7 +83,7 @@ final class FabricChecker {
         Answer known = byIndex.get(index);
         if (known == null) {
             appliedFirst(envelope, before, result);
-            known = new Answer(result.outcome(), Codec.encode(result.outcome()));
+            known = new Answer(result.outcome(), StateCodec.encode(result.outcome()));
             byIndex.put(index, known);
         } else if (!known.outcome().equals(result.outcome())) {
             throw new Violation("two members answer entry " + index + " differently");
@@ -191,7 +191,7 @@ final class FabricChecker {
     void finish(World world) {
         for (SimulatedMember member : world.members()) {
             SimulatedProcess process = member.process();
-            if (process != null && !Codec.digest(process.replica().state()).equals(Codec.digest(newest()))) {
+            if (process != null && !StateCodec.digest(process.replica().state()).equals(StateCodec.digest(newest()))) {
                 throw new Violation(member.id() + " has another digest than the others");
             }
         }

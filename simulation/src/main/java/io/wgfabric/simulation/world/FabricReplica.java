@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.core.codec.Codec;
+import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.Machine;
 import io.wgfabric.core.state.State;
 import java.util.function.Supplier;
@@ -31,12 +31,12 @@ final class FabricReplica implements WorldReplica {
     @Override
     public Supplier<byte[]> snapshot() {
         State now = state;
-        return () -> Codec.encode(now);
+        return () -> StateCodec.encode(now);
     }
 
     @Override
     public void restore(byte[] snapshot) {
-        state = Codec.decodeState(snapshot);
+        state = StateCodec.decodeState(snapshot);
         fabric.checker().restored(member, state);
     }
 

@@ -30,15 +30,16 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The written form of a state, version 1: lists in the order of their keys, without what can be derived.
+ * The serialized form of the state, version 1. Lists are sorted by key, and derivable data is omitted. Fields added
+ * later are null when they have their default value.
  *
- * @param sealing null, as first written, for {@link SealingKeyState#INITIAL}
- * @param removedNodes oldest first; null, as first written, for none
- * @param signing null, as first written, for no key that was ever rotated
- * @param running null, as first written, for the state's time
- * @param routine null, as first written, for none
+ * @param sealing null for {@link SealingKeyState#INITIAL}
+ * @param removedNodes oldest first; null if there are none
+ * @param signing null if no signing key has been rotated
+ * @param running the cluster uptime; null if it equals the state's time
+ * @param routine the routine audit log; null if it is empty
  */
-record Snapshot(
+record StateSnapshot(
         int version,
         Revision revision,
         Instant time,
@@ -49,9 +50,9 @@ record Snapshot(
         List<Operator> operators,
         List<Node> nodes,
         List<Token> tokens,
-        List<Resting> resting,
-        List<Reserved> reserved,
-        List<Answered> requests,
+        List<CooldownAddress> resting,
+        List<ReservedAddress> reserved,
+        List<CompletedRequest> requests,
         long auditCount,
         Bytes auditLast,
         List<AuditEntry> audit,
@@ -59,16 +60,16 @@ record Snapshot(
         @Nullable List<RemovedNode> removedNodes,
         @Nullable SortedMap<SigningKeyType, SigningKeyGenerations> signing,
         @Nullable Instant running,
-        @Nullable Chain routine) {
+        @Nullable AuditLogSnapshot routine) {
     private static final int VERSION = 1;
 
-    record Answered(RequestTable.Asked asked, Bytes fingerprint, Outcome outcome, Instant time) {}
+    record CompletedRequest(RequestTable.Asked asked, Bytes fingerprint, Outcome outcome, Instant time) {}
 
-    record Chain(long count, Bytes last, List<AuditEntry> entries) {
-        static @Nullable Chain of(AuditChain chain) {
+    record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
+        static @Nullable AuditLogSnapshot of(AuditChain chain) {
             return chain.count() == 0
                     ? null
-                    : new Chain(
+                    : new AuditLogSnapshot(
                             chain.count(),
                             chain.last(),
                             List.copyOf(chain.entries().values()));
@@ -80,23 +81,24 @@ record Snapshot(
         }
     }
 
-    /** @param token the token for which the address is kept; null if it came back */
-    record Resting(Address address, Instant until, @Nullable TokenId token) {}
+    /** @param token the token for which the address is reserved; null if the address was released */
+    record CooldownAddress(
+            Address address, Instant until, @Nullable TokenId token) {}
 
-    record Reserved(Address address, NodeName name) {}
+    record ReservedAddress(Address address, NodeName name) {}
 
     record RemovedManager(NodeId id, Revision since) {}
 
-    Snapshot {
+    StateSnapshot {
         if (version != VERSION) {
             throw new IllegalArgumentException(
                     "a snapshot of version " + version + "; this program reads version " + VERSION + ": upgrade it");
         }
     }
 
-    static Snapshot of(State state) {
+    static StateSnapshot of(State state) {
         RequestTable table = state.requests();
-        return new Snapshot(
+        return new StateSnapshot(
                 VERSION,
                 state.revision(),
                 state.time(),
@@ -110,16 +112,16 @@ record Snapshot(
                 List.copyOf(state.nodes().values()),
                 List.copyOf(state.tokens().values()),
                 state.addresses().resting().entrySet().stream()
-                        .map(rest -> new Resting(
-                                rest.getKey(),
-                                rest.getValue().until(),
-                                rest.getValue().token()))
+                        .map(cooldown -> new CooldownAddress(
+                                cooldown.getKey(),
+                                cooldown.getValue().until(),
+                                cooldown.getValue().token()))
                         .toList(),
                 state.addresses().reserved().entrySet().stream()
-                        .map(kept -> new Reserved(kept.getKey(), kept.getValue()))
+                        .map(reservation -> new ReservedAddress(reservation.getKey(), reservation.getValue()))
                         .toList(),
                 table.order().values().stream()
-                        .map(asked -> answered(table, asked))
+                        .map(key -> toCompletedRequest(table, key))
                         .toList(),
                 state.audit().count(),
                 state.audit().last(),
@@ -132,15 +134,15 @@ record Snapshot(
                         : state.removed().nodes().oldestFirst(),
                 state.keyring().signing().isEmpty() ? null : state.keyring().signing(),
                 table.running(),
-                Chain.of(state.routine()));
+                AuditLogSnapshot.of(state.routine()));
     }
 
-    private static Answered answered(RequestTable table, RequestTable.Asked asked) {
-        RequestTable.Answer answer = table.answers().get(asked);
-        if (answer == null) {
-            throw new IllegalStateException("the request table lost " + asked);
+    private static CompletedRequest toCompletedRequest(RequestTable table, RequestTable.Asked key) {
+        RequestTable.Answer entry = table.answers().get(key);
+        if (entry == null) {
+            throw new IllegalStateException("the request table lost " + key);
         }
-        return new Answered(asked, answer.fingerprint(), answer.outcome(), answer.time());
+        return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }
 
     State toState() {
@@ -168,31 +170,32 @@ record Snapshot(
                                 .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
                         RemovedNodes.of(removedNodes == null ? List.of() : removedNodes)),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
-                book(leases),
-                table(),
-                new Chain(auditCount, auditLast, audit).toChain(),
+                addressBook(leases),
+                requestTable(),
+                new AuditLogSnapshot(auditCount, auditLast, audit).toChain(),
                 routine == null ? AuditChain.empty() : routine.toChain());
     }
 
-    private AddressBook book(TreePMap<Address, NodeId> leases) {
+    private AddressBook addressBook(TreePMap<Address, NodeId> leases) {
         return AddressBook.restored(
                 cluster == null ? List.of() : cluster.pools(),
                 leases,
                 resting.stream()
                         .collect(TreePMap.toTreePMap(
-                                Resting::address, rest -> new AddressBook.Pause(rest.until(), rest.token()))),
-                reserved.stream().collect(TreePMap.toTreePMap(Reserved::address, Reserved::name)));
+                                CooldownAddress::address,
+                                cooldown -> new AddressBook.Pause(cooldown.until(), cooldown.token()))),
+                reserved.stream().collect(TreePMap.toTreePMap(ReservedAddress::address, ReservedAddress::name)));
     }
 
-    private RequestTable table() {
-        TreePMap<RequestTable.Asked, RequestTable.Answer> answers = TreePMap.empty();
+    private RequestTable requestTable() {
+        TreePMap<RequestTable.Asked, RequestTable.Answer> entries = TreePMap.empty();
         TreePMap<Long, RequestTable.Asked> order = TreePMap.empty();
-        for (Answered answered : requests) {
-            answers = answers.plus(
-                    answered.asked(),
-                    new RequestTable.Answer(answered.fingerprint(), answered.outcome(), answered.time()));
-            order = order.plus(answered.outcome().revision().number(), answered.asked());
+        for (CompletedRequest completed : requests) {
+            entries = entries.plus(
+                    completed.asked(),
+                    new RequestTable.Answer(completed.fingerprint(), completed.outcome(), completed.time()));
+            order = order.plus(completed.outcome().revision().number(), completed.asked());
         }
-        return new RequestTable(answers, order, running);
+        return new RequestTable(entries, order, running);
     }
 }

@@ -13,23 +13,24 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 
 /**
- * Encodes and decodes what is replicated: envelopes, answers, snapshots. Deterministic: equal values give equal bytes.
+ * Encodes and decodes replicated data: command envelopes, outcomes and snapshots. Encoding is deterministic: equal
+ * values produce equal bytes.
  */
-public final class Codec {
-    private static final LongAdder DECODINGS = new LongAdder();
+public final class StateCodec {
+    private static final LongAdder DECODE_COUNT = new LongAdder();
 
-    private Codec() {}
+    private StateCodec() {}
 
-    /** Returns how many values this process has decoded. */
-    public static long decodings() {
-        return DECODINGS.sum();
+    /** Returns the number of values that this process has decoded. */
+    public static long decodeCount() {
+        return DECODE_COUNT.sum();
     }
 
     public static byte[] encode(Envelope envelope) {
         return Json.mapper().writeValueAsBytes(envelope);
     }
 
-    /** @throws CodecException if the bytes are not an envelope that this version knows: the replica must halt */
+    /** @throws CodecException if this version cannot decode the envelope, in which case the replica must halt */
     public static Envelope decodeEnvelope(byte[] bytes) {
         return decode(bytes, Envelope.class, envelope -> envelope);
     }
@@ -38,28 +39,28 @@ public final class Codec {
         return Json.mapper().writerFor(Outcome.class).writeValueAsBytes(outcome);
     }
 
-    /** @throws CodecException if the bytes are not an outcome */
+    /** @throws CodecException if the bytes are not a valid outcome */
     public static Outcome decodeOutcome(byte[] bytes) {
         return decode(bytes, Outcome.class, outcome -> outcome);
     }
 
     public static byte[] encode(State state) {
-        return Json.mapper().writeValueAsBytes(Snapshot.of(state));
+        return Json.mapper().writeValueAsBytes(StateSnapshot.of(state));
     }
 
-    /** @throws CodecException if the bytes are not a snapshot */
+    /** @throws CodecException if the bytes are not a valid snapshot */
     public static State decodeState(byte[] bytes) {
-        return decode(bytes, Snapshot.class, Snapshot::toState);
+        return decode(bytes, StateSnapshot.class, StateSnapshot::toState);
     }
 
-    /** Returns the SHA-256 of the whole state. */
+    /** Returns the SHA-256 of the encoded state. */
     public static Bytes digest(State state) {
         return Bytes.sha256(encode(state));
     }
 
     /**
-     * Returns a hash of who asked for what, which tells a repeat of a command under its request id from another
-     * command.
+     * Returns a hash of the actor and command, which distinguishes a retry from a different command with the same
+     * request ID.
      */
     public static Bytes fingerprint(Envelope envelope) {
         Actor actor = envelope.actor();
@@ -68,15 +69,15 @@ public final class Codec {
                 Json.mapper().writerFor(Command.class).writeValueAsBytes(envelope.command()));
     }
 
-    /** @param then makes the result from the value; whatever it throws means that the parts do not fit together */
-    private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> then) {
-        DECODINGS.increment();
+    /** @param converter converts the parsed value; any exception it throws means that the input is inconsistent */
+    private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> converter) {
+        DECODE_COUNT.increment();
         try {
             V value = Json.mapper().readValue(bytes, type);
             if (value == null) {
                 throw new IllegalArgumentException("it is null");
             }
-            return then.apply(value);
+            return converter.apply(value);
         } catch (RuntimeException e) {
             if (e instanceof InvalidTypeIdException unknown && unknown.getTypeId() != null) {
                 throw new CodecException(

@@ -14,32 +14,33 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Golden files pin what was once written and must be readable for ever: one JSON text and a newline each. With {@code
- * -Dgolden.write=true} a file that is missing is written, and the test fails all the same, so that nothing is pinned
- * unseen; a file that is there is never written again.
+ * Reads and checks golden files, which pin formats that must stay readable forever. Each holds one JSON document and a
+ * newline. With {@code -Dgolden.write=true}, a missing file is created and the test still fails, so that the file gets
+ * reviewed. Existing files are never overwritten.
  */
-final class Golden {
+final class GoldenFiles {
     private static final Path ROOT = Path.of("src/test/resources/golden");
 
-    private Golden() {}
+    private GoldenFiles() {}
 
-    /** Compares what is written now with what was written first. */
-    static void check(String name, byte[] now) {
-        assertEquals(text(name, now), new String(now, StandardCharsets.UTF_8), name + " is written in another form");
+    /** Asserts that the actual bytes match the golden file. */
+    static void check(String name, byte[] actual) {
+        assertEquals(
+                load(name, actual), new String(actual, StandardCharsets.UTF_8), name + " is written in another form");
     }
 
-    /** Returns what was written first. */
-    static byte[] read(String name, byte[] now) {
-        return text(name, now).getBytes(StandardCharsets.UTF_8);
+    /** Returns the contents of a golden file. */
+    static byte[] read(String name, byte[] actual) {
+        return load(name, actual).getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String text(String name, byte[] now) {
+    private static String load(String name, byte[] actual) {
         Path file = ROOT.resolve(name + ".json");
         try {
             if (!Files.exists(file)) {
                 if (Boolean.getBoolean("golden.write")) {
                     Files.createDirectories(ROOT.resolve(name).getParent());
-                    Files.writeString(file, new String(now, StandardCharsets.UTF_8) + "\n");
+                    Files.writeString(file, new String(actual, StandardCharsets.UTF_8) + "\n");
                     fail(file + " was written; look at it, commit it, and run again without -Dgolden.write");
                 }
                 fail(file + " is missing; run once with -Dgolden.write=true");
@@ -52,12 +53,12 @@ final class Golden {
         }
     }
 
-    /** Returns the names in a folder. */
-    static SortedSet<String> names(String folder) {
+    /** Returns the names of the golden files in a directory. */
+    static SortedSet<String> names(String directory) {
         TreeSet<String> names = new TreeSet<>();
-        try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
-            files.forEach(file ->
-                    names.add(folder + "/" + String.valueOf(file.getFileName()).replaceFirst("\\.json$", "")));
+        try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {
+            files.forEach(file -> names.add(
+                    directory + "/" + String.valueOf(file.getFileName()).replaceFirst("\\.json$", "")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

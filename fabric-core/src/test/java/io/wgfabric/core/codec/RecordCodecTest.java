@@ -36,9 +36,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** The values that an agent reads and writes need no data binding, and look the same with it. */
-class RecordsTest {
-    private static final AuthorityCertificate AUTHORITY =
+/** Tests that the types an agent uses are serialized without Jackson data binding, yet in the same format. */
+class RecordCodecTest {
+    private static final AuthorityCertificate CA =
             new AuthorityCertificate(2, GoldenValues.bytes(9, 1), GoldenValues.bytes(9, 2));
 
     static Stream<Object> values() {
@@ -73,7 +73,7 @@ class RecordsTest {
         values.add(new HeartbeatAnswer(Endpoint.parse("[2001:db8::1]:51820"), null, true));
         values.add(new HeartbeatAnswer(null, new HeartbeatAnswer.Duty(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenValues.bytes(5, 5)));
-        values.add(new CertificateAnswer(GoldenValues.bytes(5, 6), List.of(AUTHORITY)));
+        values.add(new CertificateAnswer(GoldenValues.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
         values.add(new PresharedKeyAnswer(List.of(new PresharedKeyAnswer.Given(pair, GoldenValues.bytes(32, 7)))));
         values.add(new StateVersion(2, new Revision(3)));
@@ -82,25 +82,25 @@ class RecordsTest {
 
     @ParameterizedTest
     @MethodSource("values")
-    void recordIsReadAndWrittenAsByDataBinding(Object value) {
-        assertNotNull(Form.of(value.getClass()), "an agent would load Jackson's data binding");
+    void recordEncodingMatchesDataBinding(Object value) {
+        assertNotNull(TypeAdapter.of(value.getClass()), "an agent would load Jackson's data binding");
         byte[] json = Json.mapper().writeValueAsBytes(value);
-        assertEquals(text(json), text(Records.write(value)));
-        assertEquals(value, Records.read(json, value.getClass()));
-        assertEquals(value, Records.read(text(json), value.getClass()));
+        assertEquals(text(json), text(RecordCodec.write(value)));
+        assertEquals(value, RecordCodec.read(json, value.getClass()));
+        assertEquals(value, RecordCodec.read(text(json), value.getClass()));
     }
 
     @Test
-    void arrayIsReadAndWrittenAsByDataBinding() {
-        AuthorityCertificate[] value = {AUTHORITY, new AuthorityCertificate(3, GoldenValues.bytes(9, 1), null)};
-        byte[] json = Records.write(value);
+    void arrayEncodingMatchesDataBinding() {
+        AuthorityCertificate[] value = {CA, new AuthorityCertificate(3, GoldenValues.bytes(9, 1), null)};
+        byte[] json = RecordCodec.write(value);
         assertEquals(text(Json.mapper().writeValueAsBytes(value)), text(json));
-        assertArrayEquals(value, Records.read(json, AuthorityCertificate[].class));
+        assertArrayEquals(value, RecordCodec.read(json, AuthorityCertificate[].class));
     }
 
     @Test
-    void answerOfAJoinIsKnown() {
-        assertNotNull(Form.of(JoinAnswer.class));
+    void supportsJoinResponse() {
+        assertNotNull(TypeAdapter.of(JoinAnswer.class));
     }
 
     @ParameterizedTest
@@ -123,8 +123,8 @@ class RecordsTest {
                 "{\"epoch\":1,\"epoch\":1,\"revision\":2}",
                 "{\"epoch\":1,\"revision\":2,\"more\":3}"
             })
-    void whatIsNoSuchRecordIsRefused(String json) {
-        assertThrows(JacksonException.class, () -> Records.read(json, StateVersion.class));
+    void rejectsMalformedRecord(String json) {
+        assertThrows(JacksonException.class, () -> RecordCodec.read(json, StateVersion.class));
     }
 
     @ParameterizedTest
@@ -135,28 +135,28 @@ class RecordsTest {
                 "{\"pairs\":[{\"generation\":2147483648}]}",
                 "{\"pairs\":[{\"generation\":1,\"own\":\"no key\"}]}"
             })
-    void whatIsNoSuchListIsRefused(String json) {
-        assertThrows(JacksonException.class, () -> Records.read(json, PresharedKeyRequest.class));
+    void rejectsMalformedList(String json) {
+        assertThrows(JacksonException.class, () -> RecordCodec.read(json, PresharedKeyRequest.class));
     }
 
     @Test
-    void whatIsOfAKindIsLeftToDataBinding() {
+    void unsupportedTypesFallBackToDataBinding() {
         Command command = new Command.RevokeToken(GoldenValues.TOKEN, true);
-        assertNull(Form.of(command.getClass()));
-        assertEquals(text(Json.mapper().writeValueAsBytes(command)), text(Records.write(command)));
+        assertNull(TypeAdapter.of(command.getClass()));
+        assertEquals(text(Json.mapper().writeValueAsBytes(command)), text(RecordCodec.write(command)));
         Map<String, String> map = Map.of("a", "b");
-        assertEquals("{\"a\":\"b\"}", text(Records.write(map)));
+        assertEquals("{\"a\":\"b\"}", text(RecordCodec.write(map)));
         assertEquals(
-                "b", Records.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
+                "b", RecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
     }
 
     @Test
-    void scalarsOfAnObjectAreText() {
+    void extractsTopLevelScalarsAsStrings() {
         byte[] json = "{\"type\":\"t\",\"revision\":7,\"more\":{\"type\":1},\"list\":[1],\"none\":null,\"yes\":true}"
                 .getBytes(StandardCharsets.UTF_8);
-        assertEquals(Map.of("type", "t", "revision", "7", "yes", "true"), Records.scalars(json));
-        assertEquals(Map.of(), Records.scalars(new byte[0]));
-        assertThrows(JacksonException.class, () -> Records.scalars(new byte[] {'<'}));
+        assertEquals(Map.of("type", "t", "revision", "7", "yes", "true"), RecordCodec.scalars(json));
+        assertEquals(Map.of(), RecordCodec.scalars(new byte[0]));
+        assertThrows(JacksonException.class, () -> RecordCodec.scalars(new byte[] {'<'}));
     }
 
     private static String text(byte[] json) {
@@ -164,11 +164,11 @@ class RecordsTest {
     }
 
     @Test
-    void anAnswerOfANewerManagerIsRead_butNothingElseWithUnknownFields() {
+    void ignoresUnknownFieldsOnlyInResponses() {
         byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
         assertEquals(
                 Endpoint.parse("192.0.2.1:7"),
-                Records.readAnswer(newer, HeartbeatAnswer.class).seen());
-        assertThrows(JacksonException.class, () -> Records.read(newer, HeartbeatAnswer.class));
+                RecordCodec.readResponse(newer, HeartbeatAnswer.class).seen());
+        assertThrows(JacksonException.class, () -> RecordCodec.read(newer, HeartbeatAnswer.class));
     }
 }

@@ -35,136 +35,135 @@ import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.DeserializationFeature;
 
 /**
- * Reads and writes records in the dialect of {@link Json}, by the same parser and generator, but without Jackson's data
- * binding: an agent would keep all the classes of that for the sake of a dozen records. A type with a part that is not
- * known here is left to {@link Json}. This class reads more strictly than that: no text or fraction for a whole number,
- * no constant by its number, and no name twice.
+ * Reads and writes records in the same format as {@link Json}, but without Jackson data binding, whose classes an agent
+ * would otherwise load for a dozen records. Unsupported types fall back to {@link Json}.
+ *
+ * <p>Parsing is stricter than data binding: it rejects strings or fractions for integers, enum ordinals and duplicate
+ * fields.
  */
-public final class Records {
+public final class RecordCodec {
     private static final int MAX_DEPTH = 32;
 
     /**
-     * The greatest length of a string: a signed configuration travels as one, and whoever reads from the network limits
-     * the whole body.
+     * The maximum string length. A signed netmap is a single string; network readers limit the body size themselves.
      */
-    private static final int MAX_STRING = 64 << 20;
+    private static final int MAX_STRING_LENGTH = 64 << 20;
 
     static final JsonFactory FACTORY = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(MAX_DEPTH)
-                    .maxStringLength(MAX_STRING)
+                    .maxStringLength(MAX_STRING_LENGTH)
                     .build())
             .build();
 
-    /** A type whose values are written as text. */
-    record Text<T>(Class<T> type, Function<T, String> format, Function<String, T> parse) {
-        Text(Class<T> type, Function<String, T> parse) {
+    /** The string representation of a value type. */
+    record StringFormat<T>(Class<T> type, Function<T, String> format, Function<String, T> parse) {
+        StringFormat(Class<T> type, Function<String, T> parse) {
             this(type, Object::toString, parse);
         }
     }
 
-    static final List<Text<?>> TEXTS = List.of(
-            new Text<>(Address.class, Address::parse),
-            new Text<>(Prefix.class, Prefix::parse),
-            new Text<>(Endpoint.class, Endpoint::parse),
-            new Text<>(PublicKey.class, PublicKey::parse),
-            new Text<>(ClusterId.class, ClusterId::parse),
-            new Text<>(NodeId.class, NodeId::parse),
-            new Text<>(TokenId.class, TokenId::parse),
-            new Text<>(OperatorId.class, OperatorId::parse),
-            new Text<>(RequestId.class, RequestId::parse),
-            new Text<>(NodeName.class, NodeName::parse),
-            new Text<>(PairReport.class, PairReport::parse),
-            new Text<>(Selector.class, Selector::parse),
-            new Text<>(Cursor.class, Cursor::parse),
-            new Text<>(PortRange.class, PortRange::parse),
-            new Text<>(
+    static final List<StringFormat<?>> STRING_FORMATS = List.of(
+            new StringFormat<>(Address.class, Address::parse),
+            new StringFormat<>(Prefix.class, Prefix::parse),
+            new StringFormat<>(Endpoint.class, Endpoint::parse),
+            new StringFormat<>(PublicKey.class, PublicKey::parse),
+            new StringFormat<>(ClusterId.class, ClusterId::parse),
+            new StringFormat<>(NodeId.class, NodeId::parse),
+            new StringFormat<>(TokenId.class, TokenId::parse),
+            new StringFormat<>(OperatorId.class, OperatorId::parse),
+            new StringFormat<>(RequestId.class, RequestId::parse),
+            new StringFormat<>(NodeName.class, NodeName::parse),
+            new StringFormat<>(PairReport.class, PairReport::parse),
+            new StringFormat<>(Selector.class, Selector::parse),
+            new StringFormat<>(Cursor.class, Cursor::parse),
+            new StringFormat<>(PortRange.class, PortRange::parse),
+            new StringFormat<>(
                     Bytes.class,
                     bytes -> Base64.getEncoder().encodeToString(bytes.toArray()),
                     text -> Bytes.of(Base64.getDecoder().decode(text))));
 
-    private Records() {}
+    private RecordCodec() {}
 
-    /** Finds out how a type is written, which its first use would have to wait for. */
-    public static void prepare(Class<?> type) {
-        var unused = Form.of(type);
+    /** Builds the adapter for a type in advance, so that its first use is not delayed. */
+    public static void warmUp(Class<?> type) {
+        var unused = TypeAdapter.of(type);
     }
 
-    /** @throws JacksonException if it is not the JSON of such a value */
+    /** @throws JacksonException if the JSON is not a valid value of the type */
     public static <T> T read(byte[] json, Class<T> type) {
-        Form form = Form.of(type);
-        if (form == null) {
+        TypeAdapter adapter = TypeAdapter.of(type);
+        if (adapter == null) {
             return Json.mapper().readValue(json, type);
         }
         try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
-            return type.cast(whole(in, form));
+            return type.cast(readDocument(in, adapter));
         }
     }
 
-    /** @throws JacksonException if it is not the JSON of such a value */
+    /** @throws JacksonException if the JSON is not a valid value of the type */
     public static <T> T read(String json, Class<T> type) {
-        Form form = Form.of(type);
-        if (form == null) {
+        TypeAdapter adapter = TypeAdapter.of(type);
+        if (adapter == null) {
             return Json.mapper().readValue(json, type);
         }
         try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
-            return type.cast(whole(in, form));
+            return type.cast(readDocument(in, adapter));
         }
     }
 
-    /** Marks a parser whose unknown fields are passed over. */
-    static final class Lenient extends JsonParserDelegate {
-        Lenient(JsonParser parser) {
+    /** Marks a parser for which unknown fields are ignored. */
+    static final class LenientParser extends JsonParserDelegate {
+        LenientParser(JsonParser parser) {
             super(parser);
         }
     }
 
     /**
-     * Reads the answer of a manager, which may be newer and say more. What is signed or stored is never read so: a field
-     * that is not understood there could be a rule that is not kept.
+     * Parses a manager's response, ignoring unknown fields because the manager may be newer. Never use this for signed
+     * or stored data, where an ignored field could be a rule that is then not enforced.
      *
-     * @throws JacksonException if it is not the JSON of such a value
+     * @throws JacksonException if the JSON is not a valid value of the type
      */
-    public static <T> T readAnswer(byte[] json, Class<T> type) {
-        Form form = Form.of(type);
-        if (form == null) {
+    public static <T> T readResponse(byte[] json, Class<T> type) {
+        TypeAdapter adapter = TypeAdapter.of(type);
+        if (adapter == null) {
             return Json.mapper()
                     .readerFor(type)
                     .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .readValue(json);
         }
-        try (JsonParser in = new Lenient(FACTORY.createParser(ObjectReadContext.empty(), json))) {
-            return type.cast(whole(in, form));
+        try (JsonParser in = new LenientParser(FACTORY.createParser(ObjectReadContext.empty(), json))) {
+            return type.cast(readDocument(in, adapter));
         }
     }
 
-    private static Object whole(JsonParser in, Form form) {
+    private static Object readDocument(JsonParser in, TypeAdapter adapter) {
         in.nextToken();
-        Object value = form.read(in);
+        Object value = adapter.read(in);
         if (in.nextToken() != null) {
             throw new StreamReadException(in, "there is more after the value");
         }
         return value;
     }
 
-    /** Writes the same bytes as {@link Json}. */
+    /** Serializes a value to the same bytes as {@link Json} would. */
     public static byte[] write(Object value) {
-        Form form = Form.of(value.getClass());
-        if (form == null) {
+        TypeAdapter adapter = TypeAdapter.of(value.getClass());
+        if (adapter == null) {
             return Json.mapper().writeValueAsBytes(value);
         }
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
         try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
-            form.write(out, value);
+            adapter.write(out, value);
         }
         return bytes.toByteArray();
     }
 
     /**
-     * Returns the texts, numbers and truth values of an object, as text and by their names; what else it has is left
-     * out.
+     * Returns the top-level string, number and boolean fields of a JSON object as strings, by name.
      *
-     * @throws JacksonException if it is not JSON
+     * @throws JacksonException if the input is not JSON
      */
     public static Map<String, String> scalars(byte[] json) {
         Map<String, String> scalars = new HashMap<>();

@@ -1,0 +1,291 @@
+package io.wgfabric.core.codec;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.CommandRegistry;
+import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.State;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests that log, snapshot and wire formats remain readable and are still encoded byte for byte as in the golden files.
+ */
+class GoldenFormatTest {
+
+    static Stream<String> commandNames() {
+        return GoldenValues.commands().keySet().stream();
+    }
+
+    static Stream<String> outcomeNames() {
+        return GoldenValues.outcomes().keySet().stream();
+    }
+
+    static Stream<String> snapshotNames() {
+        return GoldenState.all().keySet().stream();
+    }
+
+    static Stream<String> netmapNames() {
+        return GoldenValues.netmaps().keySet().stream();
+    }
+
+    static Stream<String> deltaNames() {
+        return GoldenValues.deltas().keySet().stream();
+    }
+
+    @ParameterizedTest
+    @MethodSource("commandNames")
+    void commandMatchesGoldenFile(String name) {
+        Envelope value = GoldenValues.envelope(value(GoldenValues.commands(), name));
+        byte[] encoded = StateCodec.encode(value);
+        assertEquals(value, StateCodec.decodeEnvelope(GoldenFiles.read("command/" + name, encoded)));
+        GoldenFiles.check("command/" + name, encoded);
+    }
+
+    @Test
+    void envelopeWithProposerMatchesGoldenFile() {
+        byte[] encoded = StateCodec.encode(GoldenValues.envelopeWithProposer());
+        assertEquals(
+                GoldenValues.envelopeWithProposer(),
+                StateCodec.decodeEnvelope(GoldenFiles.read("envelope/proposed", encoded)));
+        GoldenFiles.check("envelope/proposed", encoded);
+    }
+
+    @ParameterizedTest
+    @MethodSource("outcomeNames")
+    void outcomeMatchesGoldenFile(String name) {
+        Outcome value = value(GoldenValues.outcomes(), name);
+        byte[] encoded = StateCodec.encode(value);
+        assertEquals(value, StateCodec.decodeOutcome(GoldenFiles.read("outcome/" + name, encoded)));
+        GoldenFiles.check("outcome/" + name, encoded);
+    }
+
+    @ParameterizedTest
+    @MethodSource("snapshotNames")
+    void snapshotMatchesGoldenFile(String name) {
+        State value = value(GoldenState.all(), name);
+        byte[] encoded = StateCodec.encode(value);
+        assertEquals(value, StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded)));
+        GoldenFiles.check("snapshot/" + name, encoded);
+    }
+
+    @ParameterizedTest
+    @MethodSource("snapshotNames")
+    void snapshotAuditChainVerifies(String name) {
+        byte[] encoded = StateCodec.encode(value(GoldenState.all(), name));
+        Bytes previousHash = Bytes.of(new byte[32]);
+        for (var entry : StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded))
+                .auditEntries()) {
+            assertTrue(AuditChain.verifies(previousHash, entry), "the hash of entry " + entry.number());
+            previousHash = entry.hash();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("netmapNames")
+    void netmapMatchesGoldenFile(String name) {
+        Netmap value = value(GoldenValues.netmaps(), name);
+        byte[] encoded = Json.mapper().writeValueAsBytes(value);
+        assertEquals(value, Json.mapper().readValue(GoldenFiles.read("netmap/" + name, encoded), Netmap.class));
+        GoldenFiles.check("netmap/" + name, encoded);
+    }
+
+    @ParameterizedTest
+    @MethodSource("deltaNames")
+    void deltaMatchesGoldenFile(String name) {
+        NetmapDelta value = value(GoldenValues.deltas(), name);
+        byte[] encoded = Json.mapper().writeValueAsBytes(value);
+        assertEquals(value, Json.mapper().readValue(GoldenFiles.read("delta/" + name, encoded), NetmapDelta.class));
+        GoldenFiles.check("delta/" + name, encoded);
+    }
+
+    @Test
+    void clockDatagramMatchesGoldenFile() {
+        for (Boolean requestsReply : new Boolean[] {null, true}) {
+            ClusterClock.Told value = new ClusterClock.Told(GoldenValues.TIME, requestsReply);
+            String name = "datagram/clock-1" + (requestsReply == null ? "" : "-asks");
+            byte[] encoded = RecordCodec.write(value);
+            assertEquals(value, RecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.Told.class));
+            GoldenFiles.check(name, encoded);
+        }
+    }
+
+    /** Snapshots store command fingerprints, so they must be stable for a later version to recognize a retry. */
+    @Test
+    void commandFingerprintIsStable() {
+        assertEquals(
+                "674be5894f238083353e145e7640dacf9c6f7f9f6a3756ff1d94837cc9ae68ca",
+                StateCodec.fingerprint(GoldenValues.envelope(value(GoldenValues.commands(), "revoke-token-1")))
+                        .hex());
+    }
+
+    @Test
+    void goldenFilesAndTestValuesCorrespond() {
+        Set<String> tags = GoldenValues.commands().values().stream()
+                .map(command -> "command/" + CommandRegistry.tag(command).replace('/', '-'))
+                .collect(Collectors.toSet());
+        SortedSet<String> files = GoldenFiles.names("command");
+        assertTrue(files.containsAll(tags), () -> "golden files are missing: " + minus(tags, files));
+        assertPinned("command", commandNames());
+        assertPinned("outcome", outcomeNames());
+        assertPinned("snapshot", snapshotNames());
+        assertPinned("netmap", netmapNames());
+        assertPinned("delta", deltaNames());
+    }
+
+    private static void assertPinned(String directory, Stream<String> values) {
+        Set<String> names = values.map(name -> directory + "/" + name).collect(Collectors.toSet());
+        assertEquals(Set.of(), minus(GoldenFiles.names(directory), names), "what was pinned keeps its value");
+    }
+
+    @Test
+    void everyCommandEventAndOutcomeHasGoldenValue() {
+        Set<Class<?>> seen = new HashSet<>();
+        for (Command command : GoldenValues.commands().values()) {
+            seen.add(command.getClass());
+        }
+        for (Outcome outcome : GoldenValues.outcomes().values()) {
+            seen.add(outcome.getClass());
+            if (outcome instanceof Outcome.Accepted accepted) {
+                accepted.events().forEach(event -> seen.add(event.getClass()));
+            }
+        }
+        for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, Outcome.class)) {
+            permittedRecords(sealed)
+                    .filter(Class::isRecord)
+                    .forEach(type -> assertTrue(seen.contains(type), "GoldenValues has no " + type.getSimpleName()));
+        }
+    }
+
+    /** Returns the records that implement a sealed interface, directly or indirectly. */
+    private static Stream<Class<?>> permittedRecords(Class<?> type) {
+        return type.isSealed()
+                ? Stream.of(type.getPermittedSubclasses()).flatMap(GoldenFormatTest::permittedRecords)
+                : Stream.of(type);
+    }
+
+    @Test
+    void goldenValuesCoverEveryFieldSetAndNull() {
+        FieldCoverage coverage = new FieldCoverage();
+        GoldenValues.commands().values().forEach(command -> coverage.visit(GoldenValues.envelope(command)));
+        coverage.visit(GoldenValues.envelopeWithProposer());
+        GoldenValues.outcomes().values().forEach(coverage::visit);
+        coverage.visit(GoldenValues.netmaps());
+        coverage.visit(GoldenState.all());
+        assertEquals(List.of(), coverage.missing());
+    }
+
+    /** Enum constants are serialized by name, so removing or renaming one makes existing logs unreadable. */
+    @Test
+    void rejectionReasonNamesAreStable() {
+        byte[] encoded = Json.mapper()
+                .writeValueAsBytes(
+                        Arrays.stream(Rejection.Reason.values()).map(Enum::name).toList());
+        String[] pinned = Json.mapper().readValue(GoldenFiles.read("names/reasons", encoded), String[].class);
+        for (String name : pinned) {
+            assertEquals(name, Rejection.Reason.valueOf(name).name());
+        }
+        assertFalse(pinned.length < 24);
+    }
+
+    private static <T> T value(Map<String, T> values, String name) {
+        T value = values.get(name);
+        if (value == null) {
+            throw new AssertionError("no value " + name);
+        }
+        return value;
+    }
+
+    private static Set<String> minus(Set<String> all, Set<String> excluded) {
+        TreeSet<String> difference = new TreeSet<>(all);
+        difference.removeAll(excluded);
+        return difference;
+    }
+
+    /** Tracks which record components have been seen with a value and, if nullable, without one. */
+    private static final class FieldCoverage {
+        private final Set<RecordComponent> components = new HashSet<>();
+        private final Set<String> set = new HashSet<>();
+        private final Set<String> unset = new HashSet<>();
+
+        void visit(@Nullable Object value) {
+            if (value instanceof Collection<?> items) {
+                items.forEach(this::visit);
+            } else if (value instanceof Map<?, ?> map) {
+                visit(map.keySet());
+                visit(map.values());
+            } else if (value instanceof Record record
+                    && record.getClass().getName().startsWith("io.wgfabric")) {
+                for (RecordComponent component : record.getClass().getRecordComponents()) {
+                    components.add(component);
+                    Object componentValue = valueOf(component, record);
+                    (componentValue == null || isEmpty(componentValue) ? unset : set).add(name(component));
+                    visit(componentValue);
+                }
+            }
+        }
+
+        private static boolean isEmpty(Object value) {
+            return (value instanceof Collection<?> items && items.isEmpty())
+                    || (value instanceof Map<?, ?> map && map.isEmpty())
+                    || (value instanceof String text && text.isEmpty());
+        }
+
+        private static @Nullable Object valueOf(RecordComponent component, Record record) {
+            try {
+                component.getAccessor().setAccessible(true);
+                return component.getAccessor().invoke(record);
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError(e.getMessage(), e);
+            }
+        }
+
+        private static String name(RecordComponent component) {
+            return component.getDeclaringRecord().getSimpleName() + "." + component.getName();
+        }
+
+        List<String> missing() {
+            List<String> missing = new ArrayList<>();
+            for (RecordComponent component : components) {
+                if (!set.contains(name(component))) {
+                    missing.add(name(component) + " is never set");
+                }
+                boolean nullable = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+                // No golden file holds a state from before bootstrap.
+                if (nullable
+                        && !unset.contains(name(component))
+                        && !name(component).equals("State.cluster")) {
+                    missing.add(name(component) + " is never null");
+                }
+            }
+            return missing;
+        }
+    }
+}
