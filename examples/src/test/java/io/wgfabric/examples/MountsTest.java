@@ -12,8 +12,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.javalin.http.FabricPlugin;
@@ -95,14 +95,14 @@ class MountsTest {
                         .join()
                         .text();
                 NodeStore box = Box.join(folder, "box-1", token);
-                FabricTrust trust = new FabricTrust(
-                        box.authorities().used(), box.identity().cluster(), any -> true, InstantSource.system());
+                ClusterTrustManager trust = new ClusterTrustManager(
+                        box.authorities().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
                 Client agent = new Client(
                         self,
-                        Tls.context(
+                        TlsContexts.context(
                                 box.tlsKey(),
                                 box.certificate(),
-                                box.authorities().used(),
+                                box.authorities().activeCa(),
                                 trust));
 
                 Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
@@ -113,7 +113,7 @@ class MountsTest {
                 assertTrue(nextNews(lines).contains("box-2"));
 
                 Bytes request =
-                        Certificates.request(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
+                        Certificates.createCsr(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
                 assertEquals(
                         200,
                         agent.status(
@@ -125,7 +125,7 @@ class MountsTest {
                 assertEquals(404, agent.status("GET", "/v1/nothing", ""));
                 assertEquals(kind == Server.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
                 assertEquals(413, agent.statusOfOversizedJoin());
-                assertEquals(401, new Client(self, Tls.context(trust)).status("GET", "/v1/status", ""));
+                assertEquals(401, new Client(self, TlsContexts.context(trust)).status("GET", "/v1/status", ""));
 
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
                 assertTrue(nextNews(lines).contains("\"gone\""));

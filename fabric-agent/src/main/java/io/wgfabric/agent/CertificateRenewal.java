@@ -1,12 +1,12 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.presence.SteadyClock;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
@@ -43,7 +43,7 @@ public final class CertificateRenewal {
     private Standing standing;
 
     private X509Certificate shown;
-    private Authorities shownTo;
+    private TrustBundle shownTo;
     private int generation;
     private Instant nextTry = Instant.MIN;
 
@@ -71,17 +71,17 @@ public final class CertificateRenewal {
      *
      * @param isOfWhoIssues whether the certificate is of the authority that issues now
      */
-    private record Standing(X509Certificate certificate, Authorities believed, Instant dueAt, boolean isOfWhoIssues) {
-        static Standing of(X509Certificate certificate, Authorities believed) {
+    private record Standing(X509Certificate certificate, TrustBundle believed, Instant dueAt, boolean isOfWhoIssues) {
+        static Standing of(X509Certificate certificate, TrustBundle believed) {
             return new Standing(
                     certificate,
                     believed,
-                    Renewal.dueAt(certificate),
-                    believed.generationOf(certificate) == believed.generationOf(believed.used()));
+                    CertificateRenewalPolicy.dueAt(certificate),
+                    believed.generationOf(certificate) == believed.generationOf(believed.activeCa()));
         }
 
         @SuppressWarnings("ReferenceEquality")
-        boolean isOf(X509Certificate stored, Authorities known) {
+        boolean isOf(X509Certificate stored, TrustBundle known) {
             return certificate == stored && believed == known;
         }
     }
@@ -99,12 +99,15 @@ public final class CertificateRenewal {
      */
     public synchronized boolean look() throws IOException {
         X509Certificate stored = store.certificate();
-        Authorities believed = store.authorities();
+        TrustBundle believed = store.authorities();
         Instant now = clock.instant();
         if (!standing.isOf(stored, believed)) {
             standing = Standing.of(stored, believed);
         }
-        boolean due = refused || !now.isBefore(standing.dueAt()) || Renewal.isNotYetValid(stored, now) || turns(now);
+        boolean due = refused
+                || !now.isBefore(standing.dueAt())
+                || CertificateRenewalPolicy.isNotYetValid(stored, now)
+                || turns(now);
         if (due && identity.role() == Role.PEER && !steady.instant().isBefore(nextTry)) {
             nextTry = steady.instant().plus(pause(stored));
             try {
@@ -144,7 +147,7 @@ public final class CertificateRenewal {
             turnsAt = null;
             return false;
         }
-        Instant at = turnsAt == null ? Renewal.turnsAt(standing.certificate(), now) : turnsAt;
+        Instant at = turnsAt == null ? CertificateRenewalPolicy.reissueAt(standing.certificate(), now) : turnsAt;
         turnsAt = at;
         return !now.isBefore(at);
     }
@@ -166,10 +169,10 @@ public final class CertificateRenewal {
         CertificateAnswer answer = client.call(
                 "POST",
                 "/v1/nodes/" + identity.node() + "/certificate",
-                new CertificateRequest(Certificates.request(key)),
+                new CertificateRequest(Certificates.createCsr(key)),
                 CertificateAnswer.class);
         X509Certificate fresh = Certificates.decode(answer.certificate());
-        Authorities offered = store.authorities().follow(answer.authorities(), clock.instant());
+        TrustBundle offered = store.authorities().update(answer.authorities(), clock.instant());
         requireOwn(fresh, stored, offered);
         store.believeIfLater(offered);
         store.saveCertificate(fresh);
@@ -181,10 +184,11 @@ public final class CertificateRenewal {
     }
 
     /** Checks that a new certificate works, before it replaces one that does. */
-    private void requireOwn(X509Certificate fresh, X509Certificate stored, Authorities authorities) {
+    private void requireOwn(X509Certificate fresh, X509Certificate stored, TrustBundle authorities) {
         NodeIdentity own = new NodeIdentity(identity.cluster(), identity.role(), identity.node());
         try {
-            var unused = new FabricTrust(() -> authorities, identity.cluster(), own::equals, clock).verify(fresh);
+            var unused =
+                    new ClusterTrustManager(() -> authorities, identity.cluster(), own::equals, clock).verify(fresh);
         } catch (CertificateException e) {
             throw new ControlException(403, "untrusted", "a manager gave a certificate that is of no use", e);
         }

@@ -11,12 +11,12 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.NodeAdmission;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -172,7 +172,7 @@ public final class Join {
     private static JoinToken peek(Plan plan) {
         JoinToken token;
         try {
-            token = JoinToken.peek(plan.token());
+            token = JoinToken.parseUnverified(plan.token());
         } catch (CryptoException e) {
             throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
@@ -196,11 +196,11 @@ public final class Join {
             NodeStore store, Plan plan, JoinToken token, RequestId request, @Nullable Consumer<String> waiting)
             throws IOException {
         InstantSource clock = InstantSource.system();
-        PinTrust trust = new PinTrust(token.cluster(), token.pin(), clock);
+        PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), clock);
         List<String> managers = Stream.concat(plan.managers().stream(), token.managers().stream())
                 .distinct()
                 .toList();
-        ControlClient client = new ControlClient(Tls.context(trust), managers, null);
+        ControlClient client = new ControlClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.joiningTlsKeys();
         List<Address> addresses = Reach.addresses(plan.advertise(), managers);
         JoinAnswer answer = insist(
@@ -213,9 +213,9 @@ public final class Join {
                         store.publicKeys(),
                         new NodeEndpoints(addresses, plan.mainPort(), plan.sparePort()),
                         plan.services(),
-                        Certificates.request(tls)),
+                        Certificates.createCsr(tls)),
                 waiting);
-        Authorities authorities = check(store, token, trust, answer, clock);
+        TrustBundle authorities = check(store, token, trust, answer, clock);
         store.completeJoin(
                 new NodeStore.Identity(
                         answer.cluster(),
@@ -265,9 +265,9 @@ public final class Join {
     /**
      * Returns the authorities to believe. The server has proved the pin; its answer is checked against it all the same.
      */
-    private static Authorities check(
-            NodeStore store, JoinToken token, PinTrust trust, JoinAnswer answer, InstantSource clock) {
-        X509Certificate pinned = trust.authority();
+    private static TrustBundle check(
+            NodeStore store, JoinToken token, PinnedTrustManager trust, JoinAnswer answer, InstantSource clock) {
+        X509Certificate pinned = trust.pinnedCa();
         if (pinned == null || !answer.cluster().equals(token.cluster())) {
             throw new ControlException(403, "untrusted", "the manager's answer is not of the token's cluster");
         }
@@ -276,7 +276,7 @@ public final class Join {
             throw new ControlException(403, "untrusted", "the manager's answer has no configuration");
         }
         try {
-            Authorities authorities = Authorities.of(pinned).follow(answer.authorities(), clock.instant());
+            TrustBundle authorities = TrustBundle.of(pinned).update(answer.authorities(), clock.instant());
             if (netmap != null) {
                 VerifiedNetmap verified =
                         new NetmapVerifier(token.cluster(), () -> authorities, clock).verify(netmap, 1);

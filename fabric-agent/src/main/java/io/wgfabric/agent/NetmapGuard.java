@@ -3,8 +3,8 @@ package io.wgfabric.agent;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -118,7 +118,7 @@ public final class NetmapGuard {
      * says, and needs not be told.
      */
     private void follow(Netmap netmap) throws IOException {
-        Authorities next = netmap.authorities() == null ? null : verifier.after(netmap);
+        TrustBundle next = netmap.authorities() == null ? null : verifier.after(netmap);
         if (next != null && store.identity().role() == Role.PEER && !next.equals(store.authorities())) {
             store.believe(next);
         }

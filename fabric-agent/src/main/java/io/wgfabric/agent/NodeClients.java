@@ -1,10 +1,10 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -41,25 +41,25 @@ public final class NodeClients {
 
     /** @param managers {@code HOST:PORT} of the managers to ask */
     public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
-        ShownCertificate shown = shown(store);
-        FabricTrust trust = trust(store);
-        return new ControlClient(new HttpClients(() -> Tls.context(shown, trust)), managers, null);
+        ReloadableKeyManager shown = shown(store);
+        ClusterTrustManager trust = trust(store);
+        return new ControlClient(new HttpClients(() -> TlsContexts.context(shown, trust)), managers, null);
     }
 
     /**
      * Returns a TLS context that shows the certificate which the node has now, and believes managers of its cluster.
      */
     static SSLContext tls(NodeStore store) throws IOException {
-        return Tls.context(shown(store), trust(store));
+        return TlsContexts.context(shown(store), trust(store));
     }
 
-    private static ShownCertificate shown(NodeStore store) throws IOException {
-        return new ShownCertificate(store.tlsKey(), store.certificate(), store.authorities());
+    private static ReloadableKeyManager shown(NodeStore store) throws IOException {
+        return new ReloadableKeyManager(store.tlsKey(), store.certificate(), store.authorities());
     }
 
     /** Returns the trust in the managers of the node's cluster. */
-    public static FabricTrust trust(NodeStore store) throws IOException {
-        return new FabricTrust(
+    public static ClusterTrustManager trust(NodeStore store) throws IOException {
+        return new ClusterTrustManager(
                 store::believed, store.identity().cluster(), node -> node.role() == Role.MGMT, InstantSource.system());
     }
 }

@@ -11,11 +11,11 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
@@ -115,7 +115,7 @@ public final class NodeStore {
     private Map<SignedNetmap, VerifiedNetmap> handedOver = Map.of();
     private final Remembered<X509Certificate> certificate =
             new Remembered<>(TLS_CERTIFICATE, file -> Certificates.decode(Bytes.of(file)));
-    private final Remembered<Authorities> authorities = new Remembered<>(AUTHORITIES, this::authorities);
+    private final Remembered<TrustBundle> authorities = new Remembered<>(AUTHORITIES, this::authorities);
 
     /**
      * The length of the full configuration in the file, and of all that is good in the file, in bytes; 0 while not
@@ -176,7 +176,7 @@ public final class NodeStore {
         // one.
         removeAll();
         createKeys();
-        KeyPair tls = Keys.generateP256();
+        KeyPair tls = KeyPairs.generateP256();
         AtomicFiles.write(folder.resolve(TLS_KEY), tls.getPrivate().getEncoded());
         AtomicFiles.write(folder.resolve(TLS_PUBLIC), tls.getPublic().getEncoded());
         Joining joining = new Joining(new RequestId(UUID.randomUUID().toString()), tokenHash);
@@ -186,7 +186,7 @@ public final class NodeStore {
 
     /** The TLS keys of the join that is under way; a repeat must show the same. */
     KeyPair joiningTlsKeys() throws IOException {
-        return new KeyPair(Keys.decodePublic("EC", Files.readAllBytes(folder.resolve(TLS_PUBLIC))), tlsKey());
+        return new KeyPair(KeyPairs.decodePublic("EC", Files.readAllBytes(folder.resolve(TLS_PUBLIC))), tlsKey());
     }
 
     /** Makes the WireGuard keys of a node. */
@@ -207,7 +207,7 @@ public final class NodeStore {
             Identity identity,
             java.security.PrivateKey tlsKey,
             Bytes certificate,
-            Authorities authorities,
+            TrustBundle authorities,
             @Nullable SignedNetmap netmap)
             throws IOException {
         AtomicFiles.write(folder.resolve(TLS_KEY), tlsKey.getEncoded());
@@ -268,7 +268,7 @@ public final class NodeStore {
     }
 
     public java.security.PrivateKey tlsKey() throws IOException {
-        return Keys.decodePrivate("EC", Files.readAllBytes(folder.resolve(TLS_KEY)));
+        return KeyPairs.decodePrivate("EC", Files.readAllBytes(folder.resolve(TLS_KEY)));
     }
 
     public X509Certificate certificate() throws IOException {
@@ -276,20 +276,20 @@ public final class NodeStore {
     }
 
     /** The authorities of its cluster that it believes. */
-    public Authorities authorities() throws IOException {
+    public TrustBundle authorities() throws IOException {
         return authorities.get();
     }
 
-    private Authorities authorities(byte[] file) throws IOException {
+    private TrustBundle authorities(byte[] file) throws IOException {
         try {
-            return Authorities.of(List.of(read(AUTHORITIES, file, AuthorityCertificate[].class)));
+            return TrustBundle.of(List.of(read(AUTHORITIES, file, CaCertificate[].class)));
         } catch (CryptoException e) {
             throw damaged(AUTHORITIES, e);
         }
     }
 
     /** Returns the authorities that the node believes, for callers in the middle of a TLS handshake. */
-    public Authorities believed() {
+    public TrustBundle believed() {
         try {
             return authorities();
         } catch (IOException e) {
@@ -298,13 +298,13 @@ public final class NodeStore {
     }
 
     /** Believes these authorities from now on, and no others. */
-    public synchronized void believe(Authorities authorities) throws IOException {
-        write(AUTHORITIES, authorities.told().toArray(AuthorityCertificate[]::new));
+    public synchronized void believe(TrustBundle authorities) throws IOException {
+        write(AUTHORITIES, authorities.entries().toArray(CaCertificate[]::new));
     }
 
     /** Believes these authorities if they are of a later step than those that are believed when they are written. */
-    synchronized void believeIfLater(Authorities offered) throws IOException {
-        if (offered.areLaterThan(authorities())) {
+    synchronized void believeIfLater(TrustBundle offered) throws IOException {
+        if (offered.isNewerThan(authorities())) {
             believe(offered);
         }
     }

@@ -9,13 +9,13 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -35,19 +35,20 @@ class AuthorityFollowTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private final Instant now = Instant.now();
 
-    private final CertificateAuthority old = CertificateAuthority.create(CLUSTER, Keys.generateP256(), now);
-    private final KeyPair nextKey = Keys.generateP256();
+    private final CertificateAuthority old = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+    private final KeyPair nextKey = KeyPairs.generateP256();
     private final CertificateAuthority next = CertificateAuthority.create(CLUSTER, nextKey, now);
-    private final AuthorityCertificate toldOld =
-            new AuthorityCertificate(1, Certificates.encode(old.certificate()), null);
-    private final AuthorityCertificate toldNext = new AuthorityCertificate(
-            2, Certificates.encode(next.certificate()), Certificates.encode(old.certifyNext(nextKey.getPublic(), now)));
-    private final Authorities before = Authorities.of(List.of(toldOld));
-    private final Authorities known = Authorities.of(List.of(toldOld, toldNext));
-    private final Authorities used = Authorities.of(List.of(toldNext, toldOld));
-    private final Authorities retired =
-            Authorities.of(List.of(new AuthorityCertificate(2, Certificates.encode(next.certificate()), null)));
-    private final KeyPair signing = Keys.generateEd25519();
+    private final CaCertificate toldOld = new CaCertificate(1, Certificates.encode(old.certificate()), null);
+    private final CaCertificate toldNext = new CaCertificate(
+            2,
+            Certificates.encode(next.certificate()),
+            Certificates.encode(old.crossCertify(nextKey.getPublic(), now)));
+    private final TrustBundle before = TrustBundle.of(List.of(toldOld));
+    private final TrustBundle known = TrustBundle.of(List.of(toldOld, toldNext));
+    private final TrustBundle used = TrustBundle.of(List.of(toldNext, toldOld));
+    private final TrustBundle retired =
+            TrustBundle.of(List.of(new CaCertificate(2, Certificates.encode(next.certificate()), null)));
+    private final KeyPair signing = KeyPairs.generateEd25519();
 
     @TempDir
     Path temp;
@@ -62,7 +63,7 @@ class AuthorityFollowTest {
     private NodeStore joined(Path folder, Role role) throws IOException {
         NodeStore made = new NodeStore(folder);
         made.createKeys();
-        KeyPair tls = Keys.generateP256();
+        KeyPair tls = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(CLUSTER, role, NodeId.of(1));
         made.completeJoin(
                 new NodeStore.Identity(
@@ -79,9 +80,9 @@ class AuthorityFollowTest {
                 store, NodeId.of(1), new NetmapVerifier(CLUSTER, store::believed, InstantSource.system()));
     }
 
-    private String netmap(long revision, CertificateAuthority from, Authorities shown, Authorities named) {
+    private String netmap(long revision, CertificateAuthority from, TrustBundle shown, TrustBundle named) {
         return new NetmapSigner(
-                        signing.getPrivate(), from.issueConfigSigner(CLUSTER, 1, signing.getPublic(), now), shown)
+                        signing.getPrivate(), from.issueNetmapSigner(CLUSTER, 1, signing.getPublic(), now), shown)
                 .sign(new Netmap(
                         CLUSTER,
                         1,
@@ -90,7 +91,7 @@ class AuthorityFollowTest {
                         List.of(),
                         List.of(),
                         null,
-                        named.told(),
+                        named.entries(),
                         null,
                         null));
     }
@@ -143,13 +144,13 @@ class AuthorityFollowTest {
 
     @Test
     void keyThatSignsConfigurationsMakesNoAuthority() throws IOException {
-        CertificateAuthority foreign = CertificateAuthority.create(CLUSTER, Keys.generateP256(), now);
-        AuthorityCertificate own = new AuthorityCertificate(2, Certificates.encode(foreign.certificate()), null);
+        CertificateAuthority foreign = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+        CaCertificate own = new CaCertificate(2, Certificates.encode(foreign.certificate()), null);
 
-        guard(store).admit(netmap(1, old, before, Authorities.of(List.of(toldOld, own))));
+        guard(store).admit(netmap(1, old, before, TrustBundle.of(List.of(toldOld, own))));
         assertEquals(before, store.authorities());
         assertThrows(
-                CryptoException.class, () -> guard(store).admit(netmap(2, old, before, Authorities.of(List.of(own)))));
+                CryptoException.class, () -> guard(store).admit(netmap(2, old, before, TrustBundle.of(List.of(own)))));
     }
 
     @Test

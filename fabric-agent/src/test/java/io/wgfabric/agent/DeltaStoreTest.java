@@ -12,10 +12,10 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
@@ -40,17 +40,17 @@ class DeltaStoreTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
     private final CertificateAuthority authority =
-            CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
+            CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
     private final NetmapSigner signer = signer(1);
 
     @TempDir
     Path folder;
 
     private NetmapSigner signer(int generation) {
-        KeyPair pair = Keys.generateEd25519();
+        KeyPair pair = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(CLUSTER, generation, pair.getPublic(), Instant.now()),
+                authority.issueNetmapSigner(CLUSTER, generation, pair.getPublic(), Instant.now()),
                 authority.certificate());
     }
 
@@ -73,7 +73,7 @@ class DeltaStoreTest {
         return new NetmapGuard(
                 new NodeStore(folder),
                 NodeId.of(1),
-                new NetmapVerifier(CLUSTER, () -> Authorities.of(authority.certificate()), InstantSource.system()));
+                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), InstantSource.system()));
     }
 
     private NetmapGuard restored() throws IOException {

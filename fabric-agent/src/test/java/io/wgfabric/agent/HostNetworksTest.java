@@ -16,8 +16,8 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.JoinTokens;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.JoinTokenCodec;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.Netmap;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,10 +117,10 @@ class HostNetworksTest {
 
     @Test
     void joinIsRefusedBeforeTheTokenIsUsed() {
-        KeyPair pair = Keys.generateEd25519();
+        KeyPair pair = KeyPairs.generateEd25519();
         Instant now = Instant.now();
         // Nobody listens there: an attempt to use the token would end as unreachable.
-        String token = new JoinTokens(CLUSTER, pair.getPrivate(), pair.getPublic())
+        String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic())
                 .sign(new JoinToken(
                         CLUSTER,
                         TokenId.of(1),

@@ -9,10 +9,10 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -31,14 +31,14 @@ class NetmapGuardTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
     private final CertificateAuthority authority =
-            CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
-    private final KeyPair pair = Keys.generateEd25519();
+            CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+    private final KeyPair pair = KeyPairs.generateEd25519();
     private final NetmapSigner signer = signer(1, authority);
 
     private NetmapSigner signer(int generation, CertificateAuthority from) {
         return new NetmapSigner(
                 pair.getPrivate(),
-                from.issueConfigSigner(CLUSTER, generation, pair.getPublic(), Instant.now()),
+                from.issueNetmapSigner(CLUSTER, generation, pair.getPublic(), Instant.now()),
                 from.certificate());
     }
 
@@ -53,7 +53,7 @@ class NetmapGuardTest {
         return new NetmapGuard(
                 new NodeStore(folder),
                 NodeId.of(1),
-                new NetmapVerifier(CLUSTER, () -> Authorities.of(authority.certificate()), clock));
+                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), clock));
     }
 
     private NetmapGuard guard() throws IOException {
@@ -186,7 +186,7 @@ class NetmapGuardTest {
         NetmapGuard guard = guard();
 
         assertThrows(CryptoException.class, () -> guard.admit(signer.sign(signersFrom(2, 1))));
-        CertificateAuthority foreign = CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
+        CertificateAuthority foreign = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         assertThrows(CryptoException.class, () -> guard.admit(signer(9, foreign).sign(signersFrom(9, 1))));
         assertEquals(StateVersion.NONE, guard.seen());
     }

@@ -16,11 +16,11 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ class NodeStoreTest {
 
     private static void complete(NodeStore store) throws IOException {
         KeyPair tls = store.joiningTlsKeys();
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
+        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         store.completeJoin(
                 new NodeStore.Identity(
                         CLUSTER,
@@ -73,7 +73,7 @@ class NodeStoreTest {
                 tls.getPrivate(),
                 Certificates.encode(authority.issueNode(
                         tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(1)), Instant.now())),
-                Authorities.of(authority.certificate()),
+                TrustBundle.of(authority.certificate()),
                 SignedNetmap.of("a.b.c"));
     }
 

@@ -19,7 +19,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.crypto.JoinTokens;
+import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.RefusalLedger;
@@ -92,12 +92,13 @@ public final class DeviceAdmission {
      * @param remoteAddress the client's network address, for the audit log
      */
     public CompletionStage<DeviceConfig> join(DeviceJoin join, RequestId request, PublicKey key, String remoteAddress) {
-        JoinTokens.Checked verification = keyring.tokens().verify(join.token());
-        if (verification instanceof JoinTokens.Checked.Refused invalid) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
             return CompletableFuture.failedStage(new RejectedException(invalid.rejection()));
         }
-        TokenId token = ((JoinTokens.Checked.Genuine) verification).token().id();
+        TokenId token =
+                ((JoinTokenCodec.Verification.Valid) verification).token().id();
         Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress);
         return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
     }
@@ -359,7 +360,7 @@ public final class DeviceAdmission {
 
     private @Nullable Bytes unseal(FabricView view, String name) {
         return view.sealedSecret(name)
-                .map(ciphertext -> Bytes.of(sealer(view).open(name, ciphertext)))
+                .map(ciphertext -> Bytes.of(sealer(view).unseal(name, ciphertext)))
                 .orElse(null);
     }
 

@@ -62,7 +62,8 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     private static EmbeddedFabric of(ReplicatedFabric fabric, Bytes sealingKey) {
         Sealer sealer = new Sealer(sealingKey.toArray());
-        ClusterKeyring keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
+        ClusterKeyring keyring =
+                ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RefusalLedger rejections = new RefusalLedger();
         return new EmbeddedFabric(

@@ -19,7 +19,7 @@ import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.JoinTokens;
+import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -100,15 +100,15 @@ public final class NodeAdmission {
     }
 
     private CompletionStage<JoinAnswer> verify(JoinRequest request, String remoteAddress) {
-        JoinTokens.Checked verification = keyring.tokens().verify(request.token());
-        if (verification instanceof JoinTokens.Checked.Refused invalid) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(request.token());
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
             return CompletableFuture.failedFuture(new RejectedException(invalid.rejection()));
         }
-        JoinToken token = ((JoinTokens.Checked.Genuine) verification).token();
+        JoinToken token = ((JoinTokenCodec.Verification.Valid) verification).token();
         PublicKey tlsKey;
         try {
-            tlsKey = CertificateAuthority.subjectOf(request.certificateRequest());
+            tlsKey = CertificateAuthority.verifyCsr(request.certificateRequest());
         } catch (CryptoException e) {
             return rejectInvalid(e, remoteAddress);
         }
@@ -130,7 +130,7 @@ public final class NodeAdmission {
 
     /** Returns whether a join token is currently valid according to the local replica. */
     public boolean wouldAdmit(String token) {
-        return keyring.tokens().verify(token) instanceof JoinTokens.Checked.Genuine valid
+        return keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid
                 && fabric.view()
                         .token(valid.token().id())
                         .filter(stored -> stored.stateAt(fabric.time()) == Token.State.VALID)
@@ -264,7 +264,7 @@ public final class NodeAdmission {
                 keyring.cluster(),
                 node,
                 certificate,
-                keyring.authorities().told(),
+                keyring.authorities().entries(),
                 netmap == null ? null : netmap.base(),
                 netmap == null || netmap.deltas().isEmpty() ? null : netmap.deltas(),
                 manager ? sealingKey.apply(view) : null,

@@ -26,7 +26,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.manager.Conductor;
@@ -90,7 +90,7 @@ class EmbeddedFabricTest {
                 new NodeKeys(randomKey(), randomKey()),
                 new NodeEndpoints(List.of(), 51820, 51821),
                 null,
-                Certificates.request(Keys.generateP256()));
+                Certificates.createCsr(KeyPairs.generateP256()));
     }
 
     private static PublicKey randomKey() {

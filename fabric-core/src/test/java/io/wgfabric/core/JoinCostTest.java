@@ -31,7 +31,7 @@ import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.Log;
@@ -70,7 +70,7 @@ class JoinCostTest {
     private static final int WATCHERS = 5;
     private static final Address PUBLIC_ADDRESS = Address.parse("192.0.2.7");
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    private static final Bytes CERTIFICATE_REQUEST = Certificates.request(Keys.generateP256());
+    private static final Bytes CERTIFICATE_REQUEST = Certificates.createCsr(KeyPairs.generateP256());
 
     /** The average cost of one join. */
     private record JoinCost(

@@ -87,7 +87,7 @@ final class Discovery {
 
     Discovery(String secret) {
         sealer =
-                new Sealer(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derived("discovery");
+                new Sealer(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derive("discovery");
     }
 
     /**
@@ -209,7 +209,7 @@ final class Discovery {
     }
 
     private <T> T open(String purpose, byte[] sealed, Class<T> type) {
-        return Json.mapper().readValue(sealer.open(purpose, Bytes.of(sealed)), type);
+        return Json.mapper().readValue(sealer.unseal(purpose, Bytes.of(sealed)), type);
     }
 
     /** Believes any server, since the seal of its answer says who it is. */

@@ -7,7 +7,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.crypto.ShownCertificate;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.http.Handler;
 import io.wgfabric.manager.http.Request;
 import io.wgfabric.manager.http.Response;
@@ -293,7 +293,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
         @Override
         public AutoCloseable serve(
-                RestService rest, ShownCertificate keys, X509ExtendedTrustManager trust, Settings unused) {
+                RestService rest, ReloadableKeyManager keys, X509ExtendedTrustManager trust, Settings unused) {
             Core core = rest.core();
             EmbeddedFabric parts = new EmbeddedFabric(
                     core.fabric(), core.keyring(), core.netmaps(), core.refusals(), core.admission());

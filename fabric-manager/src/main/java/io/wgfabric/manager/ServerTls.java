@@ -1,11 +1,11 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.manager.rest.OpenTrust;
 import java.net.Socket;
 import java.security.KeyPair;
@@ -34,22 +34,22 @@ public final class ServerTls {
 
     private final String host;
     private final @Nullable X509ExtendedKeyManager application;
-    private final ShownCertificate placeholder;
+    private final ReloadableKeyManager placeholder;
     private final X509ExtendedKeyManager keys = new Chooser();
     private final X509ExtendedTrustManager trust;
     private final SSLContext context;
-    private volatile @Nullable ShownCertificate shown;
+    private volatile @Nullable ReloadableKeyManager shown;
 
     ServerTls(String host, @Nullable X509ExtendedKeyManager application) {
         this.host = host;
         this.application = application;
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         X509Certificate own = CertificateAuthority.create(ClusterId.of(0), pair, Instant.now())
                 .certificate();
-        placeholder = new ShownCertificate(pair.getPrivate(), own, Authorities.of(own));
+        placeholder = new ReloadableKeyManager(pair.getPrivate(), own, TrustBundle.of(own));
         // No browser has a certificate of this authority, so none asks its user to choose one.
         trust = new OpenTrust(own);
-        context = Tls.context(keys, trust);
+        context = TlsContexts.context(keys, trust);
     }
 
     /** Returns a context of {@link #keyManager} and {@link #trustManager}. */
@@ -66,7 +66,7 @@ public final class ServerTls {
     }
 
     /** @param certificate null to let no handshake of the fabric succeed */
-    void show(@Nullable ShownCertificate certificate) {
+    void show(@Nullable ReloadableKeyManager certificate) {
         shown = certificate;
     }
 

@@ -12,12 +12,12 @@ import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.manager.http.Handler;
@@ -156,14 +156,14 @@ class EmbeddedManagerTest {
 
     @Test
     void theApplicationsCertificateIsForItsOwnNames() throws Exception {
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         X509Certificate own = CertificateAuthority.create(ClusterId.of(7), pair, Instant.now())
                 .certificate();
         EmbeddedManager manager = start(member(1, "disk", all.subList(0, 1), SECRET)
-                .certificate(new ShownCertificate(pair.getPrivate(), own, Authorities.of(own))));
+                .certificate(new ReloadableKeyManager(pair.getPrivate(), own, TrustBundle.of(own))));
         ClusterKeyring keyring = manager.ready().join().keyring();
-        FabricTrust trust =
-                new FabricTrust(keyring::authorities, keyring.cluster(), any -> true, InstantSource.system());
+        ClusterTrustManager trust =
+                new ClusterTrustManager(keyring::authorities, keyring.cluster(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setCertificateEntry("own", own);
@@ -172,7 +172,7 @@ class EmbeddedManagerTest {
         SSLContext browsers = SSLContext.getInstance("TLSv1.3");
         browsers.init(null, browser.getTrustManagers(), null);
 
-        assertNotEquals(own, shown(manager, Tls.context(trust), List.of()));
+        assertNotEquals(own, shown(manager, TlsContexts.context(trust), List.of()));
         assertEquals(own, shown(manager, browsers, List.of(new SNIHostName("shop.example.com"))));
     }
 

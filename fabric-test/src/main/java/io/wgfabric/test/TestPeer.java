@@ -11,7 +11,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.wire.JoinRequest;
@@ -29,7 +29,7 @@ public final class TestPeer {
     private final NodeName name;
     private final RequestId request = new RequestId(UUID.randomUUID().toString());
     private final NodeKeys keys = new NodeKeys(randomKey(), randomKey());
-    private final Bytes certificateRequest = Certificates.request(Keys.generateP256());
+    private final Bytes certificateRequest = Certificates.createCsr(KeyPairs.generateP256());
 
     public TestPeer(String name) {
         this.name = new NodeName(name);

@@ -89,7 +89,7 @@ public final class Backup {
                 cluster.level(),
                 sealer.fingerprint());
         byte[] headerBytes = Json.mapper().writeValueAsBytes(header);
-        byte[] sealed = sealer.derived(PURPOSE)
+        byte[] sealed = sealer.derive(PURPOSE)
                 .seal(new String(headerBytes, StandardCharsets.UTF_8), snapshot)
                 .toArray();
         long size = MAGIC.length + 1L + Integer.BYTES + headerBytes.length + Integer.BYTES + sealed.length;
@@ -162,7 +162,7 @@ public final class Backup {
         }
         byte[] snapshot;
         try {
-            snapshot = sealer.derived(PURPOSE).open(headerText, sealed);
+            snapshot = sealer.derive(PURPOSE).unseal(headerText, sealed);
         } catch (CryptoException e) {
             throw new BackupException("the backup was altered or damaged: it does not open under its key", e);
         }

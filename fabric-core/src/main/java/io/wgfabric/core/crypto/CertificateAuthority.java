@@ -37,15 +37,15 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's certificate authority: ECDSA on P-256, one level, path length 0. Thread-safe. */
+/** The cluster's certificate authority: a single-level ECDSA P-256 CA with path length 0. Thread-safe. */
 public final class CertificateAuthority {
-    private static final Duration AUTHORITY_LIFE = Duration.ofDays(3650);
+    private static final Duration CA_LIFETIME = Duration.ofDays(3650);
 
-    /** The greatest difference between two clocks: certificates are valid from that long before they are made. */
+    /** The tolerated clock skew. Certificates are backdated by this amount. */
     public static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
 
-    /** The time for which a node's certificate is valid. */
-    public static final Duration NODE_LIFE = Duration.ofDays(7);
+    /** The default lifetime of a node certificate. */
+    public static final Duration NODE_CERT_LIFETIME = Duration.ofDays(7);
 
     private static final String CONFIG_SIGNER = "config-signer";
 
@@ -53,70 +53,80 @@ public final class CertificateAuthority {
 
     private final X509Certificate certificate;
     private final PrivateKey key;
-    private final Duration nodeLife;
-    private volatile @Nullable Validity lastValidity;
+    private final Duration nodeCertLifetime;
+    private volatile @Nullable ValidityPeriod lastValidity;
 
-    /** The two times of the certificates of one second. To write them takes longer than a native signature. */
-    private record Validity(long second, Duration life, Time from, Time until) {
-        static Validity of(@Nullable Validity last, Instant now, Duration life) {
-            return last != null && last.second == now.getEpochSecond() && last.life.equals(life)
+    /**
+     * The validity period shared by certificates issued in the same second. It is cached because encoding the times is
+     * slower than a native signature.
+     */
+    private record ValidityPeriod(long second, Duration lifetime, Time notBefore, Time notAfter) {
+        static ValidityPeriod of(@Nullable ValidityPeriod last, Instant now, Duration lifetime) {
+            return last != null && last.second == now.getEpochSecond() && last.lifetime.equals(lifetime)
                     ? last
-                    : new Validity(
+                    : new ValidityPeriod(
                             now.getEpochSecond(),
-                            life,
+                            lifetime,
                             new Time(Date.from(now.minus(CLOCK_SKEW))),
-                            new Time(Date.from(now.plus(life))));
+                            new Time(Date.from(now.plus(lifetime))));
         }
     }
 
     public CertificateAuthority(X509Certificate certificate, PrivateKey key) {
-        this(certificate, key, NODE_LIFE);
+        this(certificate, key, NODE_CERT_LIFETIME);
     }
 
-    /** @param nodeLife how long the certificates of nodes are valid, whole seconds */
-    public CertificateAuthority(X509Certificate certificate, PrivateKey key, Duration nodeLife) {
+    /** @param nodeCertLifetime the lifetime of node certificates, in whole seconds */
+    public CertificateAuthority(X509Certificate certificate, PrivateKey key, Duration nodeCertLifetime) {
         this.certificate = certificate;
         this.key = key;
-        this.nodeLife = nodeLife;
+        this.nodeCertLifetime = nodeCertLifetime;
     }
 
-    /** Makes the authority of a new cluster. */
-    public static CertificateAuthority create(ClusterId cluster, KeyPair pair, Instant now) {
+    /** Creates the self-signed CA of a new cluster. */
+    public static CertificateAuthority create(ClusterId cluster, KeyPair keyPair, Instant now) {
         X500Name name = new X500Name("CN=fabric authority,O=" + cluster);
-        X509Certificate own =
-                authority(name, pair.getPublic(), Date.from(now.plus(AUTHORITY_LIFE)), pair.getPrivate(), null, now);
-        return new CertificateAuthority(own, pair.getPrivate());
+        X509Certificate selfSigned = buildCaCertificate(
+                name, keyPair.getPublic(), Date.from(now.plus(CA_LIFETIME)), keyPair.getPrivate(), null, now);
+        return new CertificateAuthority(selfSigned, keyPair.getPrivate());
     }
 
     /**
-     * Certifies the next authority's key under the name of both, for as long as this one's certificate is valid: "new
-     * with old" (RFC 4210 section 4.4.1).
+     * Cross-certifies the next CA's key under the shared subject name, until this CA's certificate expires ("new with
+     * old", RFC 4210 section 4.4.1).
      */
-    public X509Certificate certifyNext(PublicKey next, Instant now) {
+    public X509Certificate crossCertify(PublicKey next, Instant now) {
         X500Name name =
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-        return authority(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
+        return buildCaCertificate(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
     }
 
-    /** @param issuer the signer's public key; null for the subject itself */
-    private static X509Certificate authority(
-            X500Name name, PublicKey subject, Date until, PrivateKey signer, @Nullable PublicKey issuer, Instant now) {
-        X509v3CertificateBuilder builder =
-                new JcaX509v3CertificateBuilder(name, serial(), Date.from(now.minus(CLOCK_SKEW)), until, name, subject);
+    /** @param issuer the signer's public key; null for a self-signed certificate */
+    private static X509Certificate buildCaCertificate(
+            X500Name name,
+            PublicKey subject,
+            Date notAfter,
+            PrivateKey signer,
+            @Nullable PublicKey issuer,
+            Instant now) {
+        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                name, randomSerial(), Date.from(now.minus(CLOCK_SKEW)), notAfter, name, subject);
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(
                     Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
-            identifyKeys(builder, subject, issuer);
+            addKeyIdentifiers(builder, subject, issuer);
         } catch (CertIOException e) {
             throw new CryptoException("the authority's certificate cannot be made", e);
         }
         return sign(builder, signer);
     }
 
-    /** Adds the key identifiers by which strict verifiers find the issuer (RFC 5280 sections 4.2.1.1 and 4.2.1.2). */
-    private static void identifyKeys(X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer)
-            throws CertIOException {
+    /**
+     * Adds the key identifiers that strict verifiers use to find the issuer (RFC 5280 sections 4.2.1.1 and 4.2.1.2).
+     */
+    private static void addKeyIdentifiers(
+            X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer) throws CertIOException {
         try {
             JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
             builder.addExtension(
@@ -135,17 +145,21 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Issues a node's certificate for TLS as client and server.
+     * Issues a node certificate for TLS client and server authentication.
      *
-     * @param subject the node's key; a request's is {@link #subjectOf}
+     * @param subject the node's public key, for example from {@link #verifyCsr}
      */
     public X509Certificate issueNode(PublicKey subject, NodeIdentity identity, Instant now) {
         return Certificates.decode(issueEncoded(subject, identity, now));
     }
 
-    /** Issues that certificate in DER, for whoever only sends it on: to read it takes longer than to sign it. */
+    /**
+     * Issues a node certificate in DER. This skips parsing, which is slower than signing, for callers that only forward
+     * the certificate.
+     */
     public Bytes issueEncoded(PublicKey subject, NodeIdentity identity, Instant now) {
-        X509v3CertificateBuilder builder = leaf(identity.node().text(), identity.cluster(), subject, now, nodeLife);
+        X509v3CertificateBuilder builder =
+                leafBuilder(identity.node().text(), identity.cluster(), subject, now, nodeCertLifetime);
         try {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                 KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
@@ -157,22 +171,22 @@ public final class CertificateAuthority {
         } catch (CertIOException e) {
             throw new CryptoException("the node's certificate cannot be made", e);
         }
-        return signed(builder, key);
+        return signEncoded(builder, key);
     }
 
     /**
-     * Issues the certificate of a key that signs configurations; it is good for nothing else.
+     * Issues a certificate that is valid only for signing netmaps.
      *
-     * @param generation the generation of the key; nodes refuse those that they were told to be retired
+     * @param generation the generation of the signing key; nodes reject retired generations
      */
-    public X509Certificate issueConfigSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
-        X509v3CertificateBuilder builder = leaf(CONFIG_SIGNER, cluster, subject, now, AUTHORITY_LIFE);
+    public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
+        X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, now, CA_LIFETIME);
         try {
             builder.addExtension(
                     Extension.subjectAlternativeName,
                     false,
                     new GeneralNames(new GeneralName(
-                            GeneralName.uniformResourceIdentifier, configSignerUri(cluster, generation))));
+                            GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation))));
         } catch (CertIOException e) {
             throw new CryptoException("the signer's certificate cannot be made", e);
         }
@@ -180,49 +194,49 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Returns the generation of the cluster's key that signs configurations with this certificate, which must be known
-     * to be from the authority; empty if it is for none.
+     * Returns the key generation in a netmap signer certificate, or empty if it is not one for this cluster. The caller
+     * must have verified the issuer.
      */
-    public static OptionalInt configSigner(X509Certificate certificate, ClusterId cluster) {
+    public static OptionalInt netmapSignerGeneration(X509Certificate certificate, ClusterId cluster) {
         List<String> uris = Certificates.uris(certificate);
         if (uris.size() != 1 || certificate.getBasicConstraints() >= 0) {
             return OptionalInt.empty();
         }
         String uri = uris.get(0);
-        String first = configSignerUri(cluster, 1);
-        if (uri.equals(first)) {
+        String baseUri = netmapSignerUri(cluster, 1);
+        if (uri.equals(baseUri)) {
             return OptionalInt.of(1);
         }
-        if (!uri.startsWith(first + "/")) {
+        if (!uri.startsWith(baseUri + "/")) {
             return OptionalInt.empty();
         }
         try {
-            int generation = Integer.parseInt(uri.substring(first.length() + 1));
+            int generation = Integer.parseInt(uri.substring(baseUri.length() + 1));
             return generation > 1 ? OptionalInt.of(generation) : OptionalInt.empty();
         } catch (NumberFormatException e) {
             return OptionalInt.empty();
         }
     }
 
-    private static String configSignerUri(ClusterId cluster, int generation) {
+    private static String netmapSignerUri(ClusterId cluster, int generation) {
         return "wgfabric://" + cluster + "/" + CONFIG_SIGNER + (generation == 1 ? "" : "/" + generation);
     }
 
-    private X509v3CertificateBuilder leaf(
-            String name, ClusterId cluster, PublicKey subject, Instant now, Duration life) {
-        Validity validity = Validity.of(lastValidity, now, life);
+    private X509v3CertificateBuilder leafBuilder(
+            String name, ClusterId cluster, PublicKey subject, Instant now, Duration lifetime) {
+        ValidityPeriod validity = ValidityPeriod.of(lastValidity, now, lifetime);
         lastValidity = validity;
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
-                serial(),
-                validity.from(),
-                validity.until(),
+                randomSerial(),
+                validity.notBefore(),
+                validity.notAfter(),
                 new X500Name("CN=" + name + ",O=" + cluster),
                 subject);
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            identifyKeys(builder, subject, certificate.getPublicKey());
+            addKeyIdentifiers(builder, subject, certificate.getPublicKey());
         } catch (CertIOException e) {
             throw new CryptoException("the certificate cannot be made", e);
         }
@@ -230,16 +244,16 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Returns the key that a request asks a certificate for.
+     * Verifies a CSR and returns its public key.
      *
-     * @throws CryptoException if it is not a request for a P-256 key that proves possession
+     * @throws CryptoException if the CSR is malformed, is not for a P-256 key or does not prove possession of the key
      */
-    public static PublicKey subjectOf(Bytes request) {
-        if (request.length() > Certificates.MAX_BYTES) {
+    public static PublicKey verifyCsr(Bytes csr) {
+        if (csr.length() > Certificates.MAX_BYTES) {
             throw new CryptoException("a certification request has at most " + Certificates.MAX_BYTES + " bytes");
         }
         try {
-            PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(request.toArray());
+            PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(csr.toArray());
             PublicKey subject = KeyFactory.getInstance("EC")
                     .generatePublic(new X509EncodedKeySpec(
                             parsed.getSubjectPublicKeyInfo().getEncoded()));
@@ -253,26 +267,26 @@ public final class CertificateAuthority {
         } catch (CryptoException e) {
             throw e;
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
-            // The JDK and BouncyCastle throw undocumented exceptions at some damaged keys.
+            // The JDK and BouncyCastle throw undocumented exceptions for some malformed keys.
             throw new CryptoException("not a certification request", e);
         }
     }
 
-    /** Checks the signature of a request (RFC 2986 section 4.2). BouncyCastle's verifier would compute that twice. */
-    private static boolean isSignedBy(PKCS10CertificationRequest request, PublicKey key)
+    /** Verifies a CSR's signature (RFC 2986 section 4.2). BouncyCastle's verifier would compute it twice. */
+    private static boolean isSignedBy(PKCS10CertificationRequest csr, PublicKey key)
             throws GeneralSecurityException, IOException {
         Signature signature = Signatures.ecdsa();
         signature.initVerify(key);
-        signature.update(request.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
-        return request.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
-                && signature.verify(request.getSignature());
+        signature.update(csr.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
+        return csr.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
+                && signature.verify(csr.getSignature());
     }
 
     private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
-        return Certificates.decode(signed(builder, key));
+        return Certificates.decode(signEncoded(builder, key));
     }
 
-    private static Bytes signed(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
             return Bytes.of(
                     builder.build(new EcdsaSigner(Signatures.ecdsa(), key)).getEncoded());
@@ -281,8 +295,8 @@ public final class CertificateAuthority {
         }
     }
 
-    /** Returns 128 random bits: RFC 5280 section 4.1.2.2 wants it positive and unique. */
-    private static BigInteger serial() {
+    /** Returns a random serial number of up to 128 bits; it must be positive and unique (RFC 5280 section 4.1.2.2). */
+    private static BigInteger randomSerial() {
         return new BigInteger(127, RANDOM).add(BigInteger.ONE);
     }
 }

@@ -16,14 +16,14 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
-/** Reads certificates, and asks for them. */
+/** Utilities for encoding and decoding X.509 certificates and creating CSRs. */
 public final class Certificates {
-    /** The largest certificate or request that is read, in bytes. */
+    /** The maximum size of a certificate or CSR, in bytes. */
     public static final int MAX_BYTES = 8192;
 
     private Certificates() {}
 
-    /** @throws CryptoException if the bytes are not an X.509 certificate in DER */
+    /** @throws CryptoException if the bytes are not a DER-encoded X.509 certificate */
     public static X509Certificate decode(Bytes der) {
         if (der.length() > MAX_BYTES) {
             throw new CryptoException("a certificate has at most " + MAX_BYTES + " bytes");
@@ -32,7 +32,7 @@ public final class Certificates {
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new ByteArrayInputStream(der.toArray()));
         } catch (CertificateException | RuntimeException e) {
-            // The JDK throws undocumented exceptions at some keys, such as an Ed25519 key of no bytes.
+            // The JDK throws undocumented exceptions for some keys, such as an empty Ed25519 key.
             throw new CryptoException("not a certificate", e);
         }
     }
@@ -45,7 +45,7 @@ public final class Certificates {
         }
     }
 
-    /** Returns the URIs among the subject alternative names (RFC 5280 section 4.2.1.6). */
+    /** Returns the URI subject alternative names of a certificate (RFC 5280 section 4.2.1.6). */
     static List<String> uris(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -61,13 +61,13 @@ public final class Certificates {
     }
 
     /**
-     * Makes a certification request (PKCS #10, RFC 2986) in DER, which proves that the asker has the key. Its subject
-     * is ignored; the authority decides who the node is.
+     * Creates a DER-encoded CSR (PKCS #10, RFC 2986) that proves possession of the key. The CA ignores its subject and
+     * assigns the node's identity.
      */
-    public static Bytes request(KeyPair pair) {
+    public static Bytes createCsr(KeyPair keyPair) {
         try {
-            return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), pair.getPublic())
-                    .build(new EcdsaSigner(Signature.getInstance(Signatures.ECDSA), pair.getPrivate()))
+            return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), keyPair.getPublic())
+                    .build(new EcdsaSigner(Signature.getInstance(Signatures.ECDSA), keyPair.getPrivate()))
                     .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("the certification request cannot be made", e);

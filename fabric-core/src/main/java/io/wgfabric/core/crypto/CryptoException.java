@@ -1,6 +1,8 @@
 package io.wgfabric.core.crypto;
 
-/** Something is not what it claims to be, or cannot be used. The message never contains a secret. */
+/**
+ * Thrown when a key, certificate, signature or ciphertext is invalid or unusable. The message never contains a secret.
+ */
 public final class CryptoException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

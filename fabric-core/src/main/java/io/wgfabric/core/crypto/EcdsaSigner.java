@@ -11,8 +11,8 @@ import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.operator.ContentSigner;
 
 /**
- * Signs one certificate, or one request for it, by ECDSA with SHA-256 (RFC 5758 section 3.2). BouncyCastle's own signer
- * first fills a table of all algorithms that it knows, for which a joining agent would wait.
+ * Signs one certificate or CSR with ECDSA and SHA-256 (RFC 5758 section 3.2). It replaces BouncyCastle's signer, which
+ * delays a joining agent by first building a table of all algorithms.
  */
 final class EcdsaSigner implements ContentSigner {
     static final AlgorithmIdentifier ALGORITHM = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
@@ -20,7 +20,7 @@ final class EcdsaSigner implements ContentSigner {
     private final ByteArrayOutputStream content = new ByteArrayOutputStream();
     private final Signature signature;
 
-    /** @param signature a new one of {@link Signatures#ECDSA} */
+    /** @param signature an unused {@link Signatures#ECDSA} instance */
     EcdsaSigner(Signature signature, PrivateKey key) throws InvalidKeyException {
         this.signature = signature;
         signature.initSign(key);

@@ -20,12 +20,12 @@ import org.jose4j.jwt.consumer.JwtConsumerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a join token, a JWT (RFC 7519): which cluster it is for, how to know that cluster ({@link Pin}), where
- * its managers are, and which token of the replicated state it stands for. How often it may still be used is not in it:
- * the state knows.
+ * The claims of a join token, which is a JWT (RFC 7519): the cluster ID, the CA pin, the manager addresses and the ID
+ * of the token in the replicated state. The remaining uses are tracked only in the state.
  *
- * @param managers {@code HOST:PORT} of REST interfaces; empty where an application admits its nodes itself
- * @param pools the cluster's when the token was made, so that a host sees before it joins whether it can; may be empty
+ * @param managers the {@code HOST:PORT} of each REST API; empty if the embedding application admits nodes itself
+ * @param pools the address pools when the token was issued, so that a host can check compatibility before it joins; may
+ *     be empty
  */
 public record JoinToken(
         ClusterId cluster,
@@ -43,10 +43,10 @@ public record JoinToken(
     static final String MANAGERS = "mgr";
     static final String POOLS = "net";
 
-    /** The longest token that is read, in characters. */
+    /** The maximum token length, in characters. */
     public static final int MAX_LENGTH = 4096;
 
-    /** The greatest number of managers that a token names. */
+    /** The maximum number of managers in a token. */
     public static final int MAX_MANAGERS = 9;
 
     public JoinToken {
@@ -54,7 +54,7 @@ public record JoinToken(
         pools = List.copyOf(pools);
     }
 
-    /** Makes a token that says nothing of pools. */
+    /** Creates a token without address pools. */
     public JoinToken(
             ClusterId cluster,
             TokenId id,
@@ -67,12 +67,12 @@ public record JoinToken(
     }
 
     /**
-     * Reads a token without its signature, as a joining node must: it has no key of the cluster yet. What it says is
-     * only good for finding a server that proves the pin; that server verifies the token.
+     * Parses a token without verifying its signature, as a joining node must because it has no cluster key yet. Use the
+     * result only to find a server that matches the CA pin; that server verifies the token.
      *
-     * @throws CryptoException if it is not a join token; the message says so to the user
+     * @throws CryptoException if the text is not a join token; the message is suitable for users
      */
-    public static JoinToken peek(String text) {
+    public static JoinToken parseUnverified(String text) {
         if (text.length() > MAX_LENGTH || !isCompact(text)) {
             throw malformed(null);
         }
@@ -89,8 +89,8 @@ public record JoinToken(
     }
 
     /**
-     * Whether it is three parts in the one way to write each (RFC 7515 section 2: no padding, no line ends, no unused
-     * bits): the library reads others too, so that a token could be written in many ways.
+     * Returns whether the text is three canonical Base64url parts, without padding, line breaks or unused bits (RFC
+     * 7515 section 2). jose4j also accepts other encodings, which would make tokens malleable.
      */
     private static boolean isCompact(String text) {
         String[] parts = text.split("\\.", -1);
@@ -136,8 +136,8 @@ public record JoinToken(
                 || expires == null) {
             throw new IllegalArgumentException("a claim is missing");
         }
-        Bytes pinned = Bytes.parseHex(pin);
-        if (pinned.length() != 32) {
+        Bytes pinBytes = Bytes.parseHex(pin);
+        if (pinBytes.length() != 32) {
             throw new IllegalArgumentException("a pin has 32 bytes");
         }
         return new JoinToken(
@@ -146,7 +146,7 @@ public record JoinToken(
                 Role.parse(claims.getStringClaimValue(ROLE)),
                 instant(notBefore),
                 instant(expires),
-                pinned,
+                pinBytes,
                 managers,
                 pools.stream().map(Prefix::parse).toList());
     }

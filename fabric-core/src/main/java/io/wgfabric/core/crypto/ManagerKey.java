@@ -10,9 +10,9 @@ import org.bouncycastle.crypto.hpke.HPKE;
 import org.bouncycastle.crypto.hpke.HPKEContextWithEncapsulation;
 
 /**
- * The key pair of a manager to which others encrypt what is meant for it alone: HPKE (RFC 9180) in base mode with
- * DHKEM(P-256, HKDF-SHA256), HKDF-SHA256 and AES-256-GCM. Who encrypted is not proved by it; that is for the log, which
- * takes a wrapped key only from who may rotate. It signs nothing and is no TLS key. Thread-safe.
+ * A manager's key pair for receiving wrapped secrets, using HPKE (RFC 9180) in base mode with DHKEM(P-256,
+ * HKDF-SHA256), HKDF-SHA256 and AES-256-GCM. Base mode does not authenticate the sender; the log does, by accepting
+ * wrapped keys only from actors that may rotate them. Not used for signing or TLS. Thread-safe.
  */
 public final class ManagerKey {
     /** The length of the private key, in bytes. */
@@ -20,10 +20,10 @@ public final class ManagerKey {
 
     private static final byte VERSION = 1;
 
-    private final AsymmetricCipherKeyPair pair;
+    private final AsymmetricCipherKeyPair keyPair;
 
-    private ManagerKey(AsymmetricCipherKeyPair pair) {
-        this.pair = pair;
+    private ManagerKey(AsymmetricCipherKeyPair keyPair) {
+        this.keyPair = keyPair;
     }
 
     private static HPKE suite() {
@@ -35,8 +35,8 @@ public final class ManagerKey {
     }
 
     /**
-     * @param secret the bytes that {@link #secretBytes} gave
-     * @throws CryptoException if it is no private key of P-256
+     * @param secret the output of {@link #secretBytes}
+     * @throws CryptoException if it is not a P-256 private key
      */
     public static ManagerKey of(byte[] secret) {
         if (secret.length != SECRET_BYTES) {
@@ -49,28 +49,29 @@ public final class ManagerKey {
         }
     }
 
-    /** Returns the private key; the caller wipes it. */
+    /** Returns the private key. The caller must wipe it. */
     public byte[] secretBytes() {
-        return suite().serializePrivateKey(pair.getPrivate());
+        return suite().serializePrivateKey(keyPair.getPrivate());
     }
 
-    /** Returns the point, uncompressed. */
+    /** Returns the public key as an uncompressed point. */
     public Bytes publicKey() {
-        return Bytes.of(suite().serializePublicKey(pair.getPublic()));
+        return Bytes.of(suite().serializePublicKey(keyPair.getPublic()));
     }
 
     /**
-     * Encrypts a secret to a manager.
+     * Encrypts a secret for one manager.
      *
-     * @param to the manager's public key
-     * @param purpose says what the secret is, for whom and when; opening it takes the same
-     * @throws CryptoException if that is no point of P-256
+     * @param recipient the manager's public key
+     * @param purpose a context string that identifies the secret, recipient and generation; unwrapping requires the
+     *     same value
+     * @throws CryptoException if the public key is not a P-256 point
      */
-    public static Bytes wrap(Bytes to, String purpose, byte[] secret) {
+    public static Bytes wrap(Bytes recipient, String purpose, byte[] secret) {
         try {
             HPKE suite = suite();
             HPKEContextWithEncapsulation context =
-                    suite.setupBaseS(suite.deserializePublicKey(to.toArray()), info(purpose));
+                    suite.setupBaseS(suite.deserializePublicKey(recipient.toArray()), info(purpose));
             byte[] ciphertext = context.seal(new byte[0], secret);
             byte[] point = context.getEncapsulation();
             byte[] out = new byte[1 + point.length + ciphertext.length];
@@ -84,9 +85,9 @@ public final class ManagerKey {
     }
 
     /**
-     * Opens what was encrypted to this manager; the caller wipes it.
+     * Decrypts a secret that was wrapped for this manager. The caller must wipe it.
      *
-     * @throws CryptoException if it was encrypted to another key or for another purpose, or altered
+     * @throws CryptoException if it was wrapped for another key or purpose, or was modified
      */
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
@@ -96,7 +97,7 @@ public final class ManagerKey {
         byte[] point = Arrays.copyOfRange(in, 1, 1 + ManagerServices.KEY_BYTES);
         byte[] ciphertext = Arrays.copyOfRange(in, 1 + ManagerServices.KEY_BYTES, in.length);
         try {
-            return suite().setupBaseR(point, pair, info(purpose)).open(new byte[0], ciphertext);
+            return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
             throw new CryptoException("the wrapped key is not for this manager, or was altered", e);
         }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The identity of a node that its certificate speaks for. It stands in the certificate as the URI {@code
- * wgfabric://CLUSTER/ROLE/NODE} among the subject alternative names (RFC 5280 section 4.2.1.6).
+ * The cluster, role and node ID in a node certificate. They are encoded as the subject alternative name
+ * {@code wgfabric://CLUSTER/ROLE/NODE} (RFC 5280 section 4.2.1.6).
  */
 public record NodeIdentity(ClusterId cluster, Role role, NodeId node) {
     private static final String SCHEME = "wgfabric://";
@@ -18,7 +18,7 @@ public record NodeIdentity(ClusterId cluster, Role role, NodeId node) {
         return SCHEME + cluster + "/" + role.text() + "/" + node;
     }
 
-    /** Reads the identity from a certificate; empty if that carries none, or more than one. */
+    /** Returns the identity in a certificate, or empty unless it has exactly one. */
     public static Optional<NodeIdentity> of(X509Certificate certificate) {
         List<String> uris = Certificates.uris(certificate).stream()
                 .filter(uri -> uri.startsWith(SCHEME))

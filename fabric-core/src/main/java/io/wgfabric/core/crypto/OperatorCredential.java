@@ -9,11 +9,11 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * The credential with which an operator proves himself: {@code wgfop.ID.SECRET}, the secret 32 random bytes. The state
- * keeps its hash alone; since the secret is random and long, a plain hash cannot be searched.
+ * An operator's API credential, {@code wgfop.ID.SECRET}, with a secret of 32 random bytes. The state stores only the
+ * secret's hash; a plain hash suffices because the secret is too long to brute-force.
  */
 public final class OperatorCredential {
-    /** The beginning of every credential. */
+    /** The prefix of every credential. */
     public static final String PREFIX = "wgfop.";
 
     private static final int SECRET_BYTES = 32;
@@ -34,7 +34,7 @@ public final class OperatorCredential {
         return new OperatorCredential(OperatorId.of(random.nextLong()), secret);
     }
 
-    /** Reads a credential; empty if the text does not have the form of one. */
+    /** Parses a credential, or returns empty if the text is malformed. */
     public static Optional<OperatorCredential> parse(String text) {
         String[] parts = text.startsWith(PREFIX) && text.length() <= MAX_LENGTH
                 ? text.substring(PREFIX.length()).split("\\.", -1)
@@ -60,13 +60,13 @@ public final class OperatorCredential {
         return Bytes.sha256(secret);
     }
 
-    /** Whether this credential is the operator's; the secrets are compared in constant time. */
-    public boolean proves(Operator operator) {
+    /** Returns whether this credential belongs to the operator. Secrets are compared in constant time. */
+    public boolean authenticates(Operator operator) {
         return id.equals(operator.id())
                 && MessageDigest.isEqual(hash().toArray(), operator.secretHash().toArray());
     }
 
-    /** Returns the text to hand out, once. */
+    /** Returns the credential including its secret, to be shown to the user once. */
     public String reveal() {
         return PREFIX + id + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
     }

@@ -9,8 +9,8 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * Derives a pair's pre-shared key (WireGuard, section 5.2) from a secret of the cluster, by HKDF with SHA-256 (RFC
- * 5869), without salt. Its info is this text, in ASCII, the end with the lower id first:
+ * Derives the WireGuard PSK of a node pair (WireGuard paper, section 5.2) from a cluster secret, using unsalted
+ * HKDF-SHA256 (RFC 5869). The HKDF info is this ASCII text, with the lower node ID first:
  *
  * <pre>
  * wgfabric pre-shared key 1
@@ -19,28 +19,28 @@ import org.bouncycastle.crypto.params.HKDFParameters;
  * NODE PUBLIC-KEY
  * </pre>
  *
- * <p>The public keys make another one with each rotation of either end. The ids make what a node is given good for its
- * own pairs alone, whatever keys it names when it asks.
+ * <p>The public keys make the PSK change whenever either node rotates its key. The node IDs ensure that a node obtains
+ * PSKs only for its own pairs, whichever public keys it requests.
  */
 public final class PresharedKeyDerivation {
-    /** The length of the cluster's secret and of a pre-shared key, in bytes. */
+    /** The length of the cluster secret and of a PSK, in bytes. */
     public static final int BYTES = 32;
 
-    /** A node with its public key on one plane. */
-    public record End(NodeId node, PublicKey key) {}
+    /** A node and its public key on one interface slot. */
+    public record PeerKey(NodeId node, PublicKey key) {}
 
     private PresharedKeyDerivation() {}
 
     /**
-     * Derives the pre-shared key of a pair, the same whichever end is named first. The caller wipes it.
+     * Derives the PSK of a pair; the order of the nodes does not matter. The caller must wipe it.
      *
-     * @param secret the secret of the cluster
+     * @param secret the cluster's PSK secret
      */
-    public static byte[] derive(byte[] secret, ClusterId cluster, End one, End other) {
-        boolean inOrder = one.node().compareTo(other.node()) < 0;
-        End first = inOrder ? one : other;
-        End second = inOrder ? other : one;
-        String info = "wgfabric pre-shared key 1\n" + cluster + '\n' + line(first) + line(second);
+    public static byte[] derive(byte[] secret, ClusterId cluster, PeerKey a, PeerKey b) {
+        boolean inOrder = a.node().compareTo(b.node()) < 0;
+        PeerKey first = inOrder ? a : b;
+        PeerKey second = inOrder ? b : a;
+        String info = "wgfabric pre-shared key 1\n" + cluster + '\n' + infoLine(first) + infoLine(second);
         HKDFBytesGenerator hkdf = new HKDFBytesGenerator(new SHA256Digest());
         hkdf.init(new HKDFParameters(secret, null, info.getBytes(StandardCharsets.US_ASCII)));
         byte[] key = new byte[BYTES];
@@ -48,7 +48,7 @@ public final class PresharedKeyDerivation {
         return key;
     }
 
-    private static String line(End end) {
-        return end.node().text() + ' ' + end.key() + '\n';
+    private static String infoLine(PeerKey peer) {
+        return peer.node().text() + ' ' + peer.key() + '\n';
     }
 }

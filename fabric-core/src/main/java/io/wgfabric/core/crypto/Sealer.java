@@ -13,9 +13,9 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * Encrypts the secrets of the replicated state, so that log, snapshot and backup hold ciphertext alone: AES-256 in GCM
- * (NIST SP 800-38D) with a random nonce of 96 bits and the secret's name as associated data, so that one cannot stand
- * in for another. Thread-safe.
+ * Encrypts the secrets in the replicated state, so that logs, snapshots and backups contain only ciphertext. Uses
+ * AES-256-GCM (NIST SP 800-38D) with a random 96-bit nonce. The secret's name is the associated data, which prevents
+ * swapping secrets. Thread-safe.
  */
 public final class Sealer {
     /** The length of a sealing key, in bytes. */
@@ -29,7 +29,7 @@ public final class Sealer {
     private final SecretKeySpec key;
     private final SecureRandom random = new SecureRandom();
 
-    /** @param key 32 bytes; copied */
+    /** @param key the 32-byte sealing key, which is copied */
     public Sealer(byte[] key) {
         if (key.length != KEY_BYTES) {
             throw new CryptoException("a sealing key has " + KEY_BYTES + " bytes");
@@ -44,18 +44,19 @@ public final class Sealer {
     }
 
     /**
-     * Returns a sealer whose key follows from this one's and the purpose (HKDF, RFC 5869), and tells nothing about it.
+     * Returns a sealer with a subkey derived for the given purpose (HKDF, RFC 5869). The subkey reveals nothing about
+     * this key.
      */
-    public Sealer derived(String purpose) {
-        return new Sealer(expanded(purpose, KEY_BYTES));
+    public Sealer derive(String purpose) {
+        return new Sealer(hkdf(purpose, KEY_BYTES));
     }
 
-    /** Names the key without telling anything about it, so that somebody who has several finds the right one. */
+    /** Returns a fingerprint that identifies the sealing key without revealing it. */
     public String fingerprint() {
-        return Bytes.of(expanded("fingerprint", FINGERPRINT_BYTES)).hex();
+        return Bytes.of(hkdf("fingerprint", FINGERPRINT_BYTES)).hex();
     }
 
-    private byte[] expanded(String purpose, int length) {
+    private byte[] hkdf(String purpose, int length) {
         HKDFBytesGenerator hkdf = new HKDFBytesGenerator(new SHA256Digest());
         byte[] info = ("wgfabric " + purpose).getBytes(StandardCharsets.UTF_8);
         hkdf.init(new HKDFParameters(key.getEncoded(), null, info));
@@ -67,7 +68,7 @@ public final class Sealer {
     public Bytes seal(String name, byte[] secret) {
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
-        byte[] ciphertext = run(Cipher.ENCRYPT_MODE, nonce, name, secret);
+        byte[] ciphertext = crypt(Cipher.ENCRYPT_MODE, nonce, name, secret);
         byte[] out = new byte[1 + NONCE_BYTES + ciphertext.length];
         out[0] = VERSION;
         System.arraycopy(nonce, 0, out, 1, NONCE_BYTES);
@@ -75,17 +76,21 @@ public final class Sealer {
         return Bytes.of(out);
     }
 
-    /** @throws CryptoException if it was sealed under another key or name, or altered */
-    public byte[] open(String name, Bytes sealed) {
+    /**
+     * Decrypts a sealed secret.
+     *
+     * @throws CryptoException if it was sealed with another key or name, or was modified
+     */
+    public byte[] unseal(String name, Bytes sealed) {
         byte[] in = sealed.toArray();
         if (in.length < 1 + NONCE_BYTES + TAG_BITS / 8 || in[0] != VERSION) {
             throw new CryptoException("the sealed secret '" + name + "' is damaged");
         }
         byte[] nonce = Arrays.copyOfRange(in, 1, 1 + NONCE_BYTES);
-        return run(Cipher.DECRYPT_MODE, nonce, name, Arrays.copyOfRange(in, 1 + NONCE_BYTES, in.length));
+        return crypt(Cipher.DECRYPT_MODE, nonce, name, Arrays.copyOfRange(in, 1 + NONCE_BYTES, in.length));
     }
 
-    private byte[] run(int mode, byte[] nonce, String name, byte[] input) {
+    private byte[] crypt(int mode, byte[] nonce, String name, byte[] input) {
         try {
             Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
             cipher.init(mode, key, new GCMParameterSpec(TAG_BITS, nonce));

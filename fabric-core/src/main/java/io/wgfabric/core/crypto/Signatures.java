@@ -30,53 +30,52 @@ import org.jose4j.jca.ProviderContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses what makes and checks signatures of the two kinds that a fabric has. Where the application has a provider of
- * its own, such as a native one, that is used; else BouncyCastle's lightweight implementation is, since Java's own
- * needs five to ten times the processor. TLS is not concerned: there the JDK asks the providers that it has.
- * Thread-safe.
+ * Selects the JCA provider for Ed25519 and ECDSA signatures. A provider installed by the application, such as a native
+ * one, is preferred. Otherwise BouncyCastle's lightweight API is used, because the JDK's implementation needs far more
+ * CPU. TLS is unaffected. Thread-safe.
  */
 public final class Signatures {
-    /** The name of Ed25519 signatures (RFC 8032); RFC 8037 calls it EdDSA. */
+    /** The JCA name of Ed25519 signatures (RFC 8032), called EdDSA in RFC 8037. */
     public static final String ED25519 = "Ed25519";
 
-    /** ECDSA with SHA-256, on whatever curve the key is of. */
+    /** The JCA name of ECDSA with SHA-256 on any curve. */
     static final String ECDSA = "SHA256withECDSA";
 
     /**
-     * The length in bytes from which a native provider is not used, with room for a header. Ed25519 needs all of a text
-     * at once, and such a provider may take no more than a mebibyte, which is a netmap of some 2,700 members.
+     * The message size from which a native provider is bypassed, leaving room for a header. Ed25519 needs the entire
+     * message at once, and native providers may limit it to 1 MiB, a netmap of about 2,700 members.
      */
-    private static final int LONG = 900 << 10;
+    private static final int NATIVE_LIMIT_BYTES = 900 << 10;
 
-    private static final String JAVA = "SunEC";
+    private static final String JDK_PROVIDER = "SunEC";
 
-    /** The bytes before the key itself in an Ed25519 key's SubjectPublicKeyInfo (RFC 8410 section 4). */
+    /** The DER prefix of an Ed25519 SubjectPublicKeyInfo (RFC 8410 section 4). */
     private static final byte[] ED25519_PREFIX = HexFormat.of().parseHex("302a300506032b6570032100");
 
-    private static final Provider LIGHTWEIGHT = new Lightweight();
+    private static final Provider LIGHTWEIGHT = new LightweightProvider();
 
     static {
-        // This provider is the last of all: nobody gets it who does not ask for it by name, as jose4j has to.
+        // Registered with the lowest priority, so it is used only when requested by name, as jose4j must do.
         Security.addProvider(LIGHTWEIGHT);
     }
 
     private Signatures() {}
 
-    /** Returns the provider whose implementation of {@link #ED25519} or {@link #ECDSA} is the fastest here. */
+    /** Returns the fastest available provider for {@link #ED25519} or {@link #ECDSA}. */
     static Provider provider(String algorithm) {
         try {
-            Provider first = Signature.getInstance(algorithm).getProvider();
-            return first.getName().equals(JAVA) ? LIGHTWEIGHT : first;
+            Provider preferred = Signature.getInstance(algorithm).getProvider();
+            return preferred.getName().equals(JDK_PROVIDER) ? LIGHTWEIGHT : preferred;
         } catch (GeneralSecurityException e) {
             return LIGHTWEIGHT;
         }
     }
 
     private static Provider provider(int length) {
-        return length < LONG ? provider(ED25519) : LIGHTWEIGHT;
+        return length < NATIVE_LIMIT_BYTES ? provider(ED25519) : LIGHTWEIGHT;
     }
 
-    /** Returns a new signature object for a text of this many bytes, to be used by one thread. */
+    /** Returns a new Ed25519 {@code Signature} for a message of the given length in bytes. It is not thread-safe. */
     public static Signature ed25519(int length) {
         try {
             return Signature.getInstance(ED25519, provider(length));
@@ -85,68 +84,68 @@ public final class Signatures {
         }
     }
 
-    /** Returns a new signature object of {@link #ECDSA}, to be used by one thread. */
+    /** Returns a new {@link #ECDSA} signature instance, which is not thread-safe. */
     static Signature ecdsa() throws NoSuchAlgorithmException {
         return Signature.getInstance(ECDSA, provider(ECDSA));
     }
 
-    /** Returns the context that tells jose4j to use the fastest provider for EdDSA of a short text. */
-    public static ProviderContext jose() {
-        return jose(0);
+    /** Returns a jose4j context that selects the fastest EdDSA provider for short messages. */
+    public static ProviderContext joseContext() {
+        return joseContext(0);
     }
 
-    /** Returns that context for a text of this many bytes. */
-    public static ProviderContext jose(int length) {
+    /** Returns a jose4j context that selects the fastest EdDSA provider for a message of the given length in bytes. */
+    public static ProviderContext joseContext(int length) {
         ProviderContext context = new ProviderContext();
         context.getSuppliedKeyProviderContext()
                 .setSignatureProvider(provider(length).getName());
         return context;
     }
 
-    /** BouncyCastle's signatures behind Java's interfaces, for keys of any provider. */
-    private static final class Lightweight extends Provider {
+    /** A JCA provider that exposes BouncyCastle's lightweight signers and accepts keys from any provider. */
+    private static final class LightweightProvider extends Provider {
         private static final long serialVersionUID = 1L;
 
-        Lightweight() {
+        LightweightProvider() {
             super("WireGuardFabric", "1", "BouncyCastle's lightweight signatures");
-            offer(ED25519, List.of("EdDSA"), Ed25519Signer::new);
-            offer(ECDSA, List.of(), () -> new DSADigestSigner(new ECDSASigner(), new SHA256Digest()));
+            register(ED25519, List.of("EdDSA"), Ed25519Signer::new);
+            register(ECDSA, List.of(), () -> new DSADigestSigner(new ECDSASigner(), new SHA256Digest()));
         }
 
-        private void offer(String algorithm, List<String> aliases, Supplier<Signer> signers) {
-            putService(new Service(this, "Signature", algorithm, Signing.class.getName(), aliases, null) {
+        private void register(String algorithm, List<String> aliases, Supplier<Signer> signers) {
+            putService(new Service(this, "Signature", algorithm, LightweightSignature.class.getName(), aliases, null) {
                 @Override
                 public Object newInstance(@Nullable Object parameter) {
-                    return new Signing(signers.get());
+                    return new LightweightSignature(signers.get());
                 }
             });
         }
     }
 
-    private static final class Signing extends SignatureSpi {
+    private static final class LightweightSignature extends SignatureSpi {
         private final Signer signer;
 
-        Signing(Signer signer) {
+        LightweightSignature(Signer signer) {
             this.signer = signer;
         }
 
-        private interface Reading {
-            CipherParameters read(byte[] encoded) throws IOException;
+        private interface KeyDecoder {
+            CipherParameters decode(byte[] encoded) throws IOException;
         }
 
-        private void init(boolean signs, Key key, Reading reading) throws InvalidKeyException {
+        private void init(boolean forSigning, Key key, KeyDecoder decoder) throws InvalidKeyException {
             try {
-                signer.init(signs, reading.read(key.getEncoded()));
+                signer.init(forSigning, decoder.decode(key.getEncoded()));
             } catch (IOException | RuntimeException e) {
                 throw new InvalidKeyException("no key of this algorithm", e);
             }
         }
 
         /**
-         * Reads a public key, an Ed25519 key without BouncyCastle's factory: an agent that starts checks one signature,
-         * and the factory loads half a hundred classes to tell keys apart.
+         * Decodes a public key. Ed25519 keys bypass BouncyCastle's key factory, which would load dozens of classes for
+         * the one signature that an agent verifies at startup.
          */
-        private static CipherParameters verifyingKey(byte[] encoded) throws IOException {
+        private static CipherParameters decodePublicKey(byte[] encoded) throws IOException {
             int prefix = ED25519_PREFIX.length;
             boolean ed25519 = encoded.length == prefix + Ed25519PublicKeyParameters.KEY_SIZE
                     && Arrays.equals(encoded, 0, prefix, ED25519_PREFIX, 0, prefix);
@@ -155,7 +154,7 @@ public final class Signatures {
 
         @Override
         protected void engineInitVerify(PublicKey key) throws InvalidKeyException {
-            init(false, key, Signing::verifyingKey);
+            init(false, key, LightweightSignature::decodePublicKey);
         }
 
         @Override
@@ -169,8 +168,8 @@ public final class Signatures {
         }
 
         @Override
-        protected void engineUpdate(byte[] bytes, int from, int length) {
-            signer.update(bytes, from, length);
+        protected void engineUpdate(byte[] bytes, int offset, int length) {
+            signer.update(bytes, offset, length);
         }
 
         @Override

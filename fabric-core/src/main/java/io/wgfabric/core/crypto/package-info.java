@@ -1,4 +1,4 @@
-/** Tokens, certificates, signatures and sealed secrets. */
+/** Join tokens, certificates, signatures and sealed secrets. */
 @NullMarked
 package io.wgfabric.core.crypto;
 

@@ -37,7 +37,7 @@ public final class CertificateIssuer {
     public CertificateAnswer renew(Node node, PublicKey registered, Bytes request) {
         PublicKey subject;
         try {
-            subject = CertificateAuthority.subjectOf(request);
+            subject = CertificateAuthority.verifyCsr(request);
         } catch (CryptoException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
@@ -46,7 +46,7 @@ public final class CertificateIssuer {
         }
         return new CertificateAnswer(
                 Certificates.encode(issue(keyring, node, subject, clock)),
-                keyring.authorities().told());
+                keyring.authorities().entries());
     }
 
     private static RejectedException invalid(String message) {

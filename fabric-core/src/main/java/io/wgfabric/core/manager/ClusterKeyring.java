@@ -9,14 +9,14 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.backup.Backup;
-import io.wgfabric.core.crypto.Authorities;
+import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.JoinTokens;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.Pin;
+import io.wgfabric.core.crypto.JoinTokenCodec;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.replica.Replay;
@@ -55,12 +55,12 @@ public final class ClusterKeyring {
             SigningKeyGenerations token,
             SigningKeyGenerations config,
             SigningKeyGenerations certifying,
-            JoinTokens tokens,
+            JoinTokenCodec tokens,
             NetmapSigner signer,
             CertificateAuthority authority) {}
 
     /** The authorities that are believed at one time; no secret is opened to know them. */
-    private record Believed(SigningKeyGenerations certifying, Authorities authorities) {}
+    private record Believed(SigningKeyGenerations certifying, TrustBundle authorities) {}
 
     private final ClusterId cluster;
     private final Duration nodeLife;
@@ -87,11 +87,11 @@ public final class ClusterKeyring {
     /** Makes the first command of a new cluster, with keys that nobody else has. */
     public static BootstrapCluster bootstrap(
             ClusterId cluster, List<Prefix> pools, Sealer sealer, Operator admin, Instant now) {
-        KeyPair authorityPair = Keys.generateP256();
-        KeyPair tokenPair = Keys.generateEd25519();
-        KeyPair configPair = Keys.generateEd25519();
+        KeyPair authorityPair = KeyPairs.generateP256();
+        KeyPair tokenPair = KeyPairs.generateEd25519();
+        KeyPair configPair = KeyPairs.generateEd25519();
         CertificateAuthority authority = CertificateAuthority.create(cluster, authorityPair, now);
-        X509Certificate signer = authority.issueConfigSigner(cluster, 1, configPair.getPublic(), now);
+        X509Certificate signer = authority.issueNetmapSigner(cluster, 1, configPair.getPublic(), now);
         TreeMap<String, Bytes> secrets = new TreeMap<>();
         seal(secrets, sealer, AUTHORITY_KEY, authorityPair);
         seal(secrets, sealer, TOKEN_KEY, tokenPair);
@@ -111,7 +111,7 @@ public final class ClusterKeyring {
 
     /** @throws CryptoException if the sealing key is not this cluster's, or there is no cluster yet */
     public static ClusterKeyring open(FabricView view, Sealer sealer) {
-        return open(view, sealer, CertificateAuthority.NODE_LIFE);
+        return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
     /** @param nodeLife how long the certificates of nodes are valid */
@@ -142,7 +142,7 @@ public final class ClusterKeyring {
 
     private static Believed believed(FabricView view) {
         return new Believed(
-                view.signingKeyGenerations(SigningKeyType.AUTHORITY), Authorities.of(Netmap.authorities(view)));
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.authorities(view)));
     }
 
     private static Signing signing(
@@ -152,7 +152,7 @@ public final class ClusterKeyring {
         List<PublicKey> verifying = new ArrayList<>();
         for (int generation = token.newest(); generation >= token.oldest(); generation--) {
             String name = SigningRules.nameOf(SigningKeyType.TOKEN, generation);
-            verifying.add(Keys.decodePublic("Ed25519", published(view, name).toArray()));
+            verifying.add(KeyPairs.decodePublic("Ed25519", published(view, name).toArray()));
         }
         String tokenKey = SigningRules.nameOf(SigningKeyType.TOKEN, token.used());
         String configKey = SigningRules.nameOf(SigningKeyType.CONFIG, config.used());
@@ -162,13 +162,13 @@ public final class ClusterKeyring {
                 token,
                 config,
                 believed.certifying(),
-                new JoinTokens(cluster, privateKey(view, sealer, tokenKey, "Ed25519"), verifying),
+                new JoinTokenCodec(cluster, privateKey(view, sealer, tokenKey, "Ed25519"), verifying),
                 new NetmapSigner(
                         privateKey(view, sealer, configKey, "Ed25519"),
                         Certificates.decode(published(view, configKey)),
                         believed.authorities()),
                 new CertificateAuthority(
-                        believed.authorities().used(), privateKey(view, sealer, authorityKey, "EC"), nodeLife));
+                        believed.authorities().activeCa(), privateKey(view, sealer, authorityKey, "EC"), nodeLife));
     }
 
     /** Returns the keys of the newest state; those of before while the newest cannot be opened. */
@@ -205,9 +205,9 @@ public final class ClusterKeyring {
     private static PrivateKey privateKey(FabricView view, Sealer sealer, String name, String algorithm) {
         Bytes sealed = view.sealedSecret(name)
                 .orElseThrow(() -> new CryptoException("the state has no secret '" + name + "'"));
-        byte[] opened = sealer.open(name, sealed);
+        byte[] opened = sealer.unseal(name, sealed);
         try {
-            return Keys.decodePrivate(algorithm, opened);
+            return KeyPairs.decodePrivate(algorithm, opened);
         } finally {
             Arrays.fill(opened, (byte) 0);
         }
@@ -223,7 +223,7 @@ public final class ClusterKeyring {
     }
 
     /** Returns the authorities that are believed now; the same object until that changes. */
-    public Authorities authorities() {
+    public TrustBundle authorities() {
         FabricView view = views.get();
         Believed current = believed;
         if (!current.certifying().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
@@ -235,10 +235,10 @@ public final class ClusterKeyring {
 
     /** Returns the pin of the authority that issues now. */
     public Bytes pin() {
-        return Pin.of(authority().certificate());
+        return CaPin.of(authority().certificate());
     }
 
-    public JoinTokens tokens() {
+    public JoinTokenCodec tokens() {
         return newest().tokens();
     }
 

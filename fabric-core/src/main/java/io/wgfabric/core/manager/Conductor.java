@@ -19,7 +19,7 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.netmap.NetmapViews;
@@ -81,7 +81,8 @@ public final class Conductor {
      * The time for which the old authority is believed: a node that was away with a certificate of it can come back as
      * long as it could renew that.
      */
-    static final Duration AUTHORITY_OVERLAP = CertificateAuthority.NODE_LIFE.plus(Renewal.GRACE);
+    static final Duration AUTHORITY_OVERLAP =
+            CertificateAuthority.NODE_CERT_LIFETIME.plus(CertificateRenewalPolicy.GRACE_PERIOD);
 
     /** The longest time for a change of the quorum; a learner may have much to catch up. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);

@@ -13,7 +13,7 @@ import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.PresharedKeyDerivation;
-import io.wgfabric.core.crypto.PresharedKeyDerivation.End;
+import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
@@ -95,8 +95,9 @@ public final class PresharedKeyIssuer {
             byte[] secret = secrets.get(pair.generation());
             boolean active = view.node(pair.node()).filter(Node::isActive).isPresent();
             if (secret != null && active && !pair.node().equals(self)) {
-                End own = new End(self, pair.own());
-                byte[] key = PresharedKeyDerivation.derive(secret, cluster, own, new End(pair.node(), pair.other()));
+                PeerKey own = new PeerKey(self, pair.own());
+                byte[] key =
+                        PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.node(), pair.other()));
                 given.add(new Given(pair, Bytes.of(key)));
                 Arrays.fill(key, (byte) 0);
             }
@@ -114,7 +115,7 @@ public final class PresharedKeyIssuer {
                 String name = PresharedKeyRules.nameOf(pair.generation());
                 view.sealedSecret(name)
                         .ifPresent(ciphertext ->
-                                secrets.computeIfAbsent(pair.generation(), each -> sealer.open(name, ciphertext)));
+                                secrets.computeIfAbsent(pair.generation(), each -> sealer.unseal(name, ciphertext)));
             }
             return secrets;
         } finally {

@@ -73,7 +73,7 @@ public final class SealingKeyRotation {
             Sealer after = new Sealer(newKey);
             TreeMap<String, Bytes> secrets = new TreeMap<>();
             view.sealedSecrets().forEach((name, ciphertext) -> {
-                byte[] secret = before.open(name, ciphertext);
+                byte[] secret = before.unseal(name, ciphertext);
                 secrets.put(name, after.seal(name, secret));
                 Arrays.fill(secret, (byte) 0);
             });
@@ -115,7 +115,7 @@ public final class SealingKeyRotation {
     public static boolean opens(FabricView view, byte[] key) {
         Sealer sealer = new Sealer(key);
         try {
-            view.sealedSecrets().forEach((name, ciphertext) -> Arrays.fill(sealer.open(name, ciphertext), (byte) 0));
+            view.sealedSecrets().forEach((name, ciphertext) -> Arrays.fill(sealer.unseal(name, ciphertext), (byte) 0));
             return true;
         } catch (CryptoException e) {
             return false;

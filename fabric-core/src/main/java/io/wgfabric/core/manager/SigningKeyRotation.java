@@ -15,7 +15,7 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -74,7 +74,7 @@ public final class SigningKeyRotation {
 
     private RotateSigningKey rotation(FabricView view, SigningKeyType key) {
         int generation = view.signingKeyGenerations(key).newest() + 1;
-        KeyPair pair = key == SigningKeyType.AUTHORITY ? Keys.generateP256() : Keys.generateEd25519();
+        KeyPair pair = key == SigningKeyType.AUTHORITY ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
         byte[] secret = pair.getPrivate().getEncoded();
         byte[] opener = sealingKey.apply(view).toArray();
         try {
@@ -112,7 +112,7 @@ public final class SigningKeyRotation {
                 sealing,
                 sealed,
                 Certificates.encode(next.certificate()),
-                Certificates.encode(issuer(view).certifyNext(pair.getPublic(), now)),
+                Certificates.encode(issuer(view).crossCertify(pair.getPublic(), now)),
                 signer(next, config, Certificates.decode(signer).getPublicKey()),
                 config);
     }
@@ -132,7 +132,7 @@ public final class SigningKeyRotation {
     }
 
     private Bytes signer(CertificateAuthority from, int generation, PublicKey key) {
-        return Certificates.encode(from.issueConfigSigner(keyring.cluster(), generation, key, clock.instant()));
+        return Certificates.encode(from.issueNetmapSigner(keyring.cluster(), generation, key, clock.instant()));
     }
 
     /**

@@ -27,7 +27,7 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PacketFilterCompiler;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.state.SigningRules;
 import java.time.Instant;
@@ -72,7 +72,7 @@ public record Netmap(
         List<Prefix> pools,
         List<Member> members,
         @Nullable Integer oldestSigner,
-        @Nullable List<AuthorityCertificate> authorities,
+        @Nullable List<CaCertificate> authorities,
         @Nullable Topology topology,
         @Nullable Spoke spoke,
         @Nullable List<AccessRule> rules,
@@ -101,7 +101,7 @@ public record Netmap(
             List<Prefix> pools,
             List<Member> members,
             @Nullable Integer oldestSigner,
-            @Nullable List<AuthorityCertificate> authorities,
+            @Nullable List<CaCertificate> authorities,
             @Nullable Topology topology,
             @Nullable Spoke spoke) {
         this(
@@ -392,14 +392,14 @@ public record Netmap(
      *
      * @throws CryptoException if there is no cluster yet, or the state lacks a certificate
      */
-    public static List<AuthorityCertificate> authorities(FabricView view) {
+    public static List<CaCertificate> authorities(FabricView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
-        AuthorityCertificate oldest = new AuthorityCertificate(keys.oldest(), cluster.caCertificate(), null);
+        CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
         if (keys.isStable()) {
             return List.of(oldest);
         }
-        AuthorityCertificate next = new AuthorityCertificate(
+        CaCertificate next = new CaCertificate(
                 keys.newest(),
                 published(view, SigningRules.nameOf(SigningKeyType.AUTHORITY, keys.newest())),
                 published(view, SigningRules.crossOf(keys.newest())));

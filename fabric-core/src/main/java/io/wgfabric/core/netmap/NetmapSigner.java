@@ -1,9 +1,9 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Signatures;
+import io.wgfabric.core.crypto.TrustBundle;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -35,16 +35,16 @@ public final class NetmapSigner {
     private final LongAdder signatures = new LongAdder();
 
     public NetmapSigner(PrivateKey key, X509Certificate signer, X509Certificate authority) {
-        this(key, signer, Authorities.of(authority));
+        this(key, signer, TrustBundle.of(authority));
     }
 
     /** @param authorities sent along as far as the signer's certificate leads to them */
-    public NetmapSigner(PrivateKey key, X509Certificate signer, Authorities authorities) {
+    public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle authorities) {
         this.key = key;
         JsonWebSignature jws = new JsonWebSignature();
         jws.setHeader("typ", TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
-        jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), authorities.above(signer).stream())
+        jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), authorities.issuerChain(signer).stream())
                 .toArray(X509Certificate[]::new));
         header = jws.getHeaders().getEncodedHeader();
         id = SignedDelta.thumbprint(signer);

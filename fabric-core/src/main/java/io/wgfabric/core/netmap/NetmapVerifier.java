@@ -2,11 +2,11 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Signatures;
+import io.wgfabric.core.crypto.TrustBundle;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -28,16 +28,16 @@ public final class NetmapVerifier {
     public static final int MAX_LENGTH = 64 << 20;
 
     private final ClusterId cluster;
-    private final Supplier<Authorities> authorities;
+    private final Supplier<TrustBundle> authorities;
     private final InstantSource clock;
 
     /** The last chain that led to the believed authorities: a signer signs many deltas. */
-    private record Led(List<X509Certificate> chain, Authorities to) {}
+    private record Led(List<X509Certificate> chain, TrustBundle to) {}
 
     private volatile @Nullable Led lastLed;
 
     /** @param authorities gives those that are believed now; asked for each netmap */
-    public NetmapVerifier(ClusterId cluster, Supplier<Authorities> authorities, InstantSource clock) {
+    public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> authorities, InstantSource clock) {
         this.cluster = cluster;
         this.authorities = authorities;
         this.clock = clock;
@@ -103,7 +103,7 @@ public final class NetmapVerifier {
     public VerifiedNetmap follow(VerifiedNetmap have, String line, int signersFrom) {
         try {
             SignedDelta signed = SignedDelta.parse(line);
-            Authorities believed = authorities.get();
+            TrustBundle believed = authorities.get();
             Led led = lastLed;
             if (led == null || !led.chain().equals(have.chain()) || !led.to().equals(believed)) {
                 var unused = signer(have.chain(), believed);
@@ -162,15 +162,15 @@ public final class NetmapVerifier {
         }
         try {
             JsonWebSignature jws = new EdDsaOnly();
-            jws.setProviderContext(Signatures.jose(compact.length()));
+            jws.setProviderContext(Signatures.joseContext(compact.length()));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
                 throw new CryptoException("this is not a configuration");
             }
             List<X509Certificate> chain = jws.getCertificateChainHeaderValue();
-            Authorities believed = authorities.get();
+            TrustBundle believed = authorities.get();
             X509Certificate signer = signer(chain, believed);
-            int generation = CertificateAuthority.configSigner(signer, cluster)
+            int generation = CertificateAuthority.netmapSignerGeneration(signer, cluster)
                     .orElseThrow(() ->
                             new CryptoException("the configuration is signed by a certificate that must not sign it"));
             requireCurrent(generation, signersFrom);
@@ -209,17 +209,17 @@ public final class NetmapVerifier {
     }
 
     /** Returns the authorities to believe after a netmap that was verified. */
-    public Authorities after(Netmap netmap) {
+    public TrustBundle after(Netmap netmap) {
         return after(netmap, authorities.get());
     }
 
-    private Authorities after(Netmap netmap, Authorities believed) {
-        List<AuthorityCertificate> named = netmap.authorities();
-        return named == null ? believed : believed.follow(named, clock.instant());
+    private TrustBundle after(Netmap netmap, TrustBundle believed) {
+        List<CaCertificate> named = netmap.authorities();
+        return named == null ? believed : believed.update(named, clock.instant());
     }
 
     /** Returns the signer's certificate, checked up to an authority that is believed. */
-    private X509Certificate signer(List<X509Certificate> chain, Authorities believed) throws GeneralSecurityException {
+    private X509Certificate signer(List<X509Certificate> chain, TrustBundle believed) throws GeneralSecurityException {
         if (chain == null || chain.isEmpty() || !leads(chain, believed)) {
             throw new CryptoException("the configuration is not signed by this cluster");
         }
@@ -228,7 +228,7 @@ public final class NetmapVerifier {
         return signer;
     }
 
-    private boolean leads(List<X509Certificate> chain, Authorities to) {
+    private boolean leads(List<X509Certificate> chain, TrustBundle to) {
         try {
             var unused = to.issuer(chain.toArray(X509Certificate[]::new), clock.instant());
             return true;

@@ -1,7 +1,7 @@
 package io.wgfabric.core.wire;
 
 import io.wgfabric.api.Bytes;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import java.util.List;
 
 /**
@@ -11,4 +11,4 @@ import java.util.List;
  * @param authorities the authorities of the cluster, the one that issues first: a node may not have heard of another
  *     one yet
  */
-public record CertificateAnswer(Bytes certificate, List<AuthorityCertificate> authorities) {}
+public record CertificateAnswer(Bytes certificate, List<CaCertificate> authorities) {}

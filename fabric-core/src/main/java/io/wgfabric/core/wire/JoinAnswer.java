@@ -3,7 +3,7 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Node;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ public record JoinAnswer(
         ClusterId cluster,
         Node node,
         Bytes certificate,
-        List<AuthorityCertificate> authorities,
+        List<CaCertificate> authorities,
         @Nullable String netmap,
         @Nullable List<String> deltas,
         @Nullable Bytes sealingKey,

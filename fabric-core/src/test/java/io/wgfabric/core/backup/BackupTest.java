@@ -131,10 +131,10 @@ class BackupTest {
     @Test
     void derivedKeysDifferByPurpose() {
         byte[] secret = {1, 2, 3};
-        Sealer derived = sealer.derived("one");
+        Sealer derived = sealer.derive("one");
 
-        assertArrayEquals(secret, sealer.derived("one").open("x", derived.seal("x", secret)));
-        assertThrows(RuntimeException.class, () -> sealer.derived("two").open("x", derived.seal("x", secret)));
-        assertThrows(RuntimeException.class, () -> sealer.open("x", derived.seal("x", secret)));
+        assertArrayEquals(secret, sealer.derive("one").unseal("x", derived.seal("x", secret)));
+        assertThrows(RuntimeException.class, () -> sealer.derive("two").unseal("x", derived.seal("x", secret)));
+        assertThrows(RuntimeException.class, () -> sealer.unseal("x", derived.seal("x", secret)));
     }
 }

@@ -39,7 +39,7 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -476,8 +476,8 @@ public final class GoldenValues {
                 base.members(),
                 null,
                 List.of(
-                        new AuthorityCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)),
-                        new AuthorityCertificate(1, bytes(60, 0x6c), null)),
+                        new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)),
+                        new CaCertificate(1, bytes(60, 0x6c), null)),
                 null,
                 null);
     }

@@ -13,7 +13,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.state.GoldenState;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
@@ -38,8 +38,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that the types an agent uses are serialized without Jackson data binding, yet in the same format. */
 class RecordCodecTest {
-    private static final AuthorityCertificate CA =
-            new AuthorityCertificate(2, GoldenValues.bytes(9, 1), GoldenValues.bytes(9, 2));
+    private static final CaCertificate CA = new CaCertificate(2, GoldenValues.bytes(9, 1), GoldenValues.bytes(9, 2));
 
     static Stream<Object> values() {
         List<Object> values = new ArrayList<>();
@@ -92,10 +91,10 @@ class RecordCodecTest {
 
     @Test
     void arrayEncodingMatchesDataBinding() {
-        AuthorityCertificate[] value = {CA, new AuthorityCertificate(3, GoldenValues.bytes(9, 1), null)};
+        CaCertificate[] value = {CA, new CaCertificate(3, GoldenValues.bytes(9, 1), null)};
         byte[] json = RecordCodec.write(value);
         assertEquals(text(Json.mapper().writeValueAsBytes(value)), text(json));
-        assertArrayEquals(value, RecordCodec.read(json, AuthorityCertificate[].class));
+        assertArrayEquals(value, RecordCodec.read(json, CaCertificate[].class));
     }
 
     @Test

@@ -31,15 +31,15 @@ class CertificateAuthorityTest {
     private static final ClusterId CLUSTER = ClusterId.of(7);
     private static final NodeIdentity PEER = new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(5));
 
-    private final CertificateAuthority authority = CertificateAuthority.create(CLUSTER, Keys.generateP256(), NOW);
+    private final CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
 
     private X509Certificate issue(NodeIdentity identity) {
-        return authority.issueNode(Keys.generateP256().getPublic(), identity, NOW);
+        return ca.issueNode(KeyPairs.generateP256().getPublic(), identity, NOW);
     }
 
-    private FabricTrust trust(Instant now) {
-        return new FabricTrust(
-                authority.certificate(), CLUSTER, identity -> identity.role() == Role.PEER, InstantSource.fixed(now));
+    private ClusterTrustManager trust(Instant now) {
+        return new ClusterTrustManager(
+                ca.certificate(), CLUSTER, identity -> identity.role() == Role.PEER, InstantSource.fixed(now));
     }
 
     private static X509Certificate[] chain(X509Certificate... chain) {
@@ -47,81 +47,81 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void aCertificateSaysWhoTheNodeIs() throws CertificateException {
+    void certificateCarriesNodeIdentity() throws CertificateException {
         X509Certificate certificate = issue(PEER);
         assertEquals(Optional.of(PEER), NodeIdentity.of(certificate));
-        trust(NOW).checkClientTrusted(chain(certificate, authority.certificate()), "EC");
+        trust(NOW).checkClientTrusted(chain(certificate, ca.certificate()), "EC");
     }
 
     @Test
-    void aForeignAuthorityIsNotTrusted() {
-        CertificateAuthority other = CertificateAuthority.create(CLUSTER, Keys.generateP256(), NOW);
-        X509Certificate forged = other.issueNode(Keys.generateP256().getPublic(), PEER, NOW);
+    void rejectsForeignCa() {
+        CertificateAuthority otherCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
+        X509Certificate forged = otherCa.issueNode(KeyPairs.generateP256().getPublic(), PEER, NOW);
         assertThrows(
                 CertificateException.class,
-                () -> trust(NOW).checkClientTrusted(chain(forged, other.certificate()), "EC"));
+                () -> trust(NOW).checkClientTrusted(chain(forged, otherCa.certificate()), "EC"));
         assertThrows(CertificateException.class, () -> trust(NOW).checkClientTrusted(chain(forged), "EC"));
     }
 
     @Test
-    void aRoleThatIsNotAdmittedIsRefused() {
+    void rejectsDisallowedRole() {
         X509Certificate manager = issue(new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(6)));
         assertThrows(CertificateException.class, () -> trust(NOW).checkServerTrusted(chain(manager), "EC"));
     }
 
     @Test
-    void anExpiredCertificateIsRefused() {
+    void rejectsExpiredCertificate() {
         X509Certificate certificate = issue(PEER);
-        Instant late = NOW.plus(CertificateAuthority.NODE_LIFE).plus(Duration.ofMinutes(1));
-        assertThrows(CertificateException.class, () -> trust(late).checkClientTrusted(chain(certificate), "EC"));
+        Instant afterExpiry = NOW.plus(CertificateAuthority.NODE_CERT_LIFETIME).plus(Duration.ofMinutes(1));
+        assertThrows(CertificateException.class, () -> trust(afterExpiry).checkClientTrusted(chain(certificate), "EC"));
     }
 
     @Test
-    void theAuthorityItselfAndTheConfigSignerAreNoNodes() {
-        KeyPair signer = Keys.generateEd25519();
-        X509Certificate config = authority.issueConfigSigner(CLUSTER, 1, signer.getPublic(), NOW);
-        assertThrows(CertificateException.class, () -> trust(NOW).checkClientTrusted(chain(config), "EC"));
-        assertThrows(
-                CertificateException.class, () -> trust(NOW).checkClientTrusted(chain(authority.certificate()), "EC"));
+    void rejectsCaAndNetmapSignerAsNodes() {
+        KeyPair signer = KeyPairs.generateEd25519();
+        X509Certificate signerCertificate = ca.issueNetmapSigner(CLUSTER, 1, signer.getPublic(), NOW);
+        assertThrows(CertificateException.class, () -> trust(NOW).checkClientTrusted(chain(signerCertificate), "EC"));
+        assertThrows(CertificateException.class, () -> trust(NOW).checkClientTrusted(chain(ca.certificate()), "EC"));
     }
 
     @Test
-    void aRequestMustProveItsKey() {
-        byte[] request = Certificates.request(Keys.generateP256()).toArray();
-        request[request.length - 4] ^= 1;
-        assertThrows(CryptoException.class, () -> CertificateAuthority.subjectOf(Bytes.of(request)));
-        assertThrows(CryptoException.class, () -> CertificateAuthority.subjectOf(Bytes.of(new byte[] {1, 2, 3})));
+    void csrMustProveKeyPossession() {
+        byte[] csr = Certificates.createCsr(KeyPairs.generateP256()).toArray();
+        csr[csr.length - 4] ^= 1;
+        assertThrows(CryptoException.class, () -> CertificateAuthority.verifyCsr(Bytes.of(csr)));
+        assertThrows(CryptoException.class, () -> CertificateAuthority.verifyCsr(Bytes.of(new byte[] {1, 2, 3})));
     }
 
-    /** The JDK's decoder throws an undocumented exception at such a key. */
+    /** The JDK's decoder throws an undocumented exception for an empty key. */
     @Test
-    void aKeyOfNoBytesIsNoKey() throws Exception {
-        SubjectPublicKeyInfo none =
+    void rejectsEmptyPublicKey() throws Exception {
+        SubjectPublicKeyInfo emptyKey =
                 new SubjectPublicKeyInfo(new AlgorithmIdentifier(EdECObjectIdentifiers.id_Ed25519), new byte[0]);
-        KeyPair signer = Keys.generateP256();
-        ContentSigner signing = new JcaContentSignerBuilder("SHA256withECDSA").build(signer.getPrivate());
+        KeyPair signer = KeyPairs.generateP256();
+        ContentSigner contentSigner = new JcaContentSignerBuilder("SHA256withECDSA").build(signer.getPrivate());
         X500Name name = new X500Name("CN=node");
-        byte[] request =
-                new PKCS10CertificationRequestBuilder(name, none).build(signing).getEncoded();
+        byte[] csr = new PKCS10CertificationRequestBuilder(name, emptyKey)
+                .build(contentSigner)
+                .getEncoded();
         byte[] certificate = new X509v3CertificateBuilder(
-                        name, BigInteger.ONE, Date.from(NOW), Date.from(NOW.plusSeconds(60)), name, none)
-                .build(signing)
+                        name, BigInteger.ONE, Date.from(NOW), Date.from(NOW.plusSeconds(60)), name, emptyKey)
+                .build(contentSigner)
                 .getEncoded();
 
-        assertThrows(CryptoException.class, () -> CertificateAuthority.subjectOf(Bytes.of(request)));
+        assertThrows(CryptoException.class, () -> CertificateAuthority.verifyCsr(Bytes.of(csr)));
         assertThrows(CryptoException.class, () -> Certificates.decode(Bytes.of(certificate)));
-        assertThrows(CryptoException.class, () -> Keys.decodePublic("Ed25519", none.getEncoded()));
+        assertThrows(CryptoException.class, () -> KeyPairs.decodePublic("Ed25519", emptyKey.getEncoded()));
     }
 
     @Test
-    void aSecretOpensOnlyUnderItsNameAndKey() {
+    void unsealingRequiresMatchingNameAndKey() {
         Sealer sealer = new Sealer(Sealer.generateKey());
         Bytes sealed = sealer.seal("a", new byte[] {1, 2, 3});
-        assertEquals(Bytes.of(new byte[] {1, 2, 3}), Bytes.of(sealer.open("a", sealed)));
-        assertThrows(CryptoException.class, () -> sealer.open("b", sealed));
-        assertThrows(CryptoException.class, () -> new Sealer(Sealer.generateKey()).open("a", sealed));
+        assertEquals(Bytes.of(new byte[] {1, 2, 3}), Bytes.of(sealer.unseal("a", sealed)));
+        assertThrows(CryptoException.class, () -> sealer.unseal("b", sealed));
+        assertThrows(CryptoException.class, () -> new Sealer(Sealer.generateKey()).unseal("a", sealed));
         byte[] altered = sealed.toArray();
         altered[altered.length - 1] ^= 1;
-        assertThrows(CryptoException.class, () -> sealer.open("a", Bytes.of(altered)));
+        assertThrows(CryptoException.class, () -> sealer.unseal("a", Bytes.of(altered)));
     }
 }

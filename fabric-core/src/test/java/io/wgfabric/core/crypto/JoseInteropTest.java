@@ -28,46 +28,48 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A JWT library that is none of ours, {@code jose} of npm, verifies a token with the cluster's public key and refuses
- * every altered one. Needs node, npm and access to the npm registry.
+ * Tests that the npm {@code jose} library verifies a join token with the cluster's public key and rejects every
+ * modified one. Requires Node.js, npm and access to the npm registry.
  */
 @Timeout(180)
 @Tag("interop")
 class JoseInteropTest {
-    /** The newest line that runs on Debian 12's node, which is version 18. */
+    /** The latest major version that runs on Node.js 18, which Debian 12 ships. */
     private static final String LIBRARY = "jose@5.10.0";
 
-    private static final Path FOLDER = Path.of("target", "jose");
+    private static final Path WORK_DIRECTORY = Path.of("target", "jose");
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
-    private final KeyPair pair = Keys.generateEd25519();
+    private final KeyPair keyPair = KeyPairs.generateEd25519();
 
-    /** Runs a program in the folder and returns what it printed; its errors go to a file beside. */
-    private static String run(String failure, String... command) throws IOException, InterruptedException {
-        File out = FOLDER.resolve(command[0] + ".out").toFile();
-        File errors = FOLDER.resolve(command[0] + ".err").toFile();
+    /**
+     * Runs a command in the work directory and returns its standard output. Standard error is written to a file there.
+     */
+    private static String run(String failureMessage, String... command) throws IOException, InterruptedException {
+        File out = WORK_DIRECTORY.resolve(command[0] + ".out").toFile();
+        File errors = WORK_DIRECTORY.resolve(command[0] + ".err").toFile();
         Process process;
         try {
             process = new ProcessBuilder(command)
-                    .directory(FOLDER.toFile())
+                    .directory(WORK_DIRECTORY.toFile())
                     .redirectOutput(out)
                     .redirectError(errors)
                     .start();
         } catch (IOException e) {
             throw new AssertionError("this check needs the program '" + command[0] + "'", e);
         }
-        boolean ended = process.waitFor(120, TimeUnit.SECONDS);
+        boolean exited = process.waitFor(120, TimeUnit.SECONDS);
         process.destroyForcibly();
-        if (!ended || process.exitValue() != 0) {
-            throw new AssertionError(failure + "; see " + errors.getAbsolutePath());
+        if (!exited || process.exitValue() != 0) {
+            throw new AssertionError(failureMessage + "; see " + errors.getAbsolutePath());
         }
         return Files.readString(out.toPath());
     }
 
     @Test
-    void outsideLibraryAgreesAboutEveryToken() throws Exception {
-        Files.createDirectories(FOLDER);
-        Files.writeString(FOLDER.resolve("package.json"), "{\"private\":true}");
+    void independentLibraryAcceptsOnlyValidToken() throws Exception {
+        Files.createDirectories(WORK_DIRECTORY);
+        Files.writeString(WORK_DIRECTORY.resolve("package.json"), "{\"private\":true}");
         run(
                 "npm cannot fetch " + LIBRARY + " from its registry",
                 "npm",
@@ -79,14 +81,14 @@ class JoseInteropTest {
                 LIBRARY);
         Files.copy(
                 Path.of("src", "test", "js", "verify.mjs"),
-                FOLDER.resolve("verify.mjs"),
+                WORK_DIRECTORY.resolve("verify.mjs"),
                 StandardCopyOption.REPLACE_EXISTING);
         Map<String, String> tokens = tokens();
-        Map<String, Object> question = Map.of(
+        Map<String, Object> input = Map.of(
                 "key",
                 "-----BEGIN PUBLIC KEY-----\n"
                         + Base64.getMimeEncoder()
-                                .encodeToString(pair.getPublic().getEncoded())
+                                .encodeToString(keyPair.getPublic().getEncoded())
                         + "\n-----END PUBLIC KEY-----\n",
                 "issuer",
                 CLUSTER.text(),
@@ -96,53 +98,53 @@ class JoseInteropTest {
                 JoinToken.TYPE,
                 "tokens",
                 tokens);
-        Files.writeString(FOLDER.resolve("question.json"), Json.mapper().writeValueAsString(question));
+        Files.writeString(WORK_DIRECTORY.resolve("question.json"), Json.mapper().writeValueAsString(input));
 
-        JsonNode answer = Json.mapper().readTree(run("verify.mjs fails", "node", "verify.mjs", "question.json"));
+        JsonNode output = Json.mapper().readTree(run("verify.mjs fails", "node", "verify.mjs", "question.json"));
 
         Map<String, String> expected = new TreeMap<>();
         tokens.keySet().forEach(name -> expected.put(name, name.startsWith("genuine") ? "verified" : "refused"));
-        Map<String, String> found = new TreeMap<>();
-        answer.properties()
-                .forEach(each -> found.put(each.getKey(), each.getValue().asString("")));
-        assertEquals(expected, found);
-        // Our own check agrees, but for time, which is the machine's to decide.
-        JoinTokens ours = new JoinTokens(CLUSTER, pair.getPrivate(), pair.getPublic());
+        Map<String, String> actual = new TreeMap<>();
+        output.properties()
+                .forEach(entry -> actual.put(entry.getKey(), entry.getValue().asString("")));
+        assertEquals(expected, actual);
+        // The fabric's verifier agrees, except that it leaves expiry to the state machine.
+        JoinTokenCodec codec = new JoinTokenCodec(CLUSTER, keyPair.getPrivate(), keyPair.getPublic());
         tokens.forEach((name, token) -> assertEquals(
                 name.startsWith("genuine") || name.equals("expired"),
-                ours.verify(token) instanceof JoinTokens.Checked.Genuine,
+                codec.verify(token) instanceof JoinTokenCodec.Verification.Valid,
                 name));
     }
 
-    private String token(ClusterId cluster, KeyPair by, Duration life) {
-        return new JoinTokens(cluster, by.getPrivate(), by.getPublic())
+    private String token(ClusterId cluster, KeyPair signer, Duration lifetime) {
+        return new JoinTokenCodec(cluster, signer.getPrivate(), signer.getPublic())
                 .sign(new JoinToken(
                         cluster,
                         TokenId.of(7),
                         Role.PEER,
                         Instant.now().minusSeconds(7_200),
-                        Instant.now().plus(life),
+                        Instant.now().plus(lifetime),
                         Bytes.of(new byte[32]),
                         List.of("m1.example.net:7443")));
     }
 
     private Map<String, String> tokens() {
-        String genuine = token(CLUSTER, pair, Duration.ofHours(1));
+        String genuine = token(CLUSTER, keyPair, Duration.ofHours(1));
         String[] parts = genuine.split("\\.", -1);
         Map<String, String> tokens = new LinkedHashMap<>();
         tokens.put("genuine", genuine);
-        tokens.put("expired", token(CLUSTER, pair, Duration.ofHours(-1)));
-        tokens.put("of another key", token(CLUSTER, Keys.generateEd25519(), Duration.ofHours(1)));
-        tokens.put("of another cluster", token(ClusterId.of(2), pair, Duration.ofHours(1)));
+        tokens.put("expired", token(CLUSTER, keyPair, Duration.ofHours(-1)));
+        tokens.put("of another key", token(CLUSTER, KeyPairs.generateEd25519(), Duration.ofHours(1)));
+        tokens.put("of another cluster", token(ClusterId.of(2), keyPair, Duration.ofHours(1)));
         tokens.put("no algorithm", encoded("{\"alg\":\"none\"}") + "." + parts[1] + ".");
         tokens.put("without signature", parts[0] + "." + parts[1] + ".");
         tokens.put("other header", encoded("{\"alg\":\"HS256\"}") + "." + parts[1] + "." + parts[2]);
         for (int part = 0; part < parts.length; part++) {
-            for (int at = 1; at < parts[part].length() - 1; at += Math.max(1, parts[part].length() / 12)) {
+            for (int index = 1; index < parts[part].length() - 1; index += Math.max(1, parts[part].length() / 12)) {
                 String[] altered = parts.clone();
-                char other = parts[part].charAt(at) == 'A' ? 'B' : 'A';
-                altered[part] = parts[part].substring(0, at) + other + parts[part].substring(at + 1);
-                tokens.put("altered in part " + part + " at " + at, String.join(".", altered));
+                char replacement = parts[part].charAt(index) == 'A' ? 'B' : 'A';
+                altered[part] = parts[part].substring(0, index) + replacement + parts[part].substring(index + 1);
+                tokens.put("altered in part " + part + " at " + index, String.join(".", altered));
             }
         }
         return tokens;

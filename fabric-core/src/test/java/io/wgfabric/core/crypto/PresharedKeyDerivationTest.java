@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
-import io.wgfabric.core.crypto.PresharedKeyDerivation.End;
+import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Set;
@@ -23,36 +23,36 @@ class PresharedKeyDerivationTest {
         return secret;
     }
 
-    private static End end(long node, int key) {
+    private static PeerKey peerKey(long node, int key) {
         byte[] bytes = new byte[PublicKey.BYTES];
         Arrays.fill(bytes, (byte) key);
-        return new End(NodeId.of(node), PublicKey.of(bytes));
+        return new PeerKey(NodeId.of(node), PublicKey.of(bytes));
     }
 
-    private static String derived(byte[] secret, ClusterId cluster, End one, End other) {
-        return HexFormat.of().formatHex(PresharedKeyDerivation.derive(secret, cluster, one, other));
+    private static String derived(byte[] secret, ClusterId cluster, PeerKey a, PeerKey b) {
+        return HexFormat.of().formatHex(PresharedKeyDerivation.derive(secret, cluster, a, b));
     }
 
-    /** Another program computed the expected key, from RFC 5869 and the text that the class describes. */
+    /** The expected key was computed independently from RFC 5869 and the documented HKDF info. */
     @Test
-    void isWhatOthersDerive_whicheverEndAsks() {
+    void matchesReferenceVectorInEitherOrder() {
         String golden = "41b0d684aa6210de6b7b4ed3eb56f2730d1fc68b45bae346fed26e158346b180";
-        assertEquals(golden, derived(secret(), CLUSTER, end(1, 2), end(2, 1)));
-        assertEquals(golden, derived(secret(), CLUSTER, end(2, 1), end(1, 2)));
+        assertEquals(golden, derived(secret(), CLUSTER, peerKey(1, 2), peerKey(2, 1)));
+        assertEquals(golden, derived(secret(), CLUSTER, peerKey(2, 1), peerKey(1, 2)));
     }
 
     @Test
-    void isAnotherOneIfAnythingDiffers() {
-        byte[] another = secret();
-        another[31] ^= 1;
-        Set<String> all = new TreeSet<>(Set.of(
-                derived(secret(), CLUSTER, end(1, 2), end(2, 1)),
-                derived(another, CLUSTER, end(1, 2), end(2, 1)),
-                derived(secret(), ClusterId.of(4), end(1, 2), end(2, 1)),
-                derived(secret(), CLUSTER, end(1, 3), end(2, 1)),
-                derived(secret(), CLUSTER, end(1, 2), end(2, 3)),
-                derived(secret(), CLUSTER, end(3, 2), end(2, 1)),
-                derived(secret(), CLUSTER, end(1, 1), end(2, 2))));
-        assertEquals(7, all.size());
+    void changesWithEveryInput() {
+        byte[] otherSecret = secret();
+        otherSecret[31] ^= 1;
+        Set<String> keys = new TreeSet<>(Set.of(
+                derived(secret(), CLUSTER, peerKey(1, 2), peerKey(2, 1)),
+                derived(otherSecret, CLUSTER, peerKey(1, 2), peerKey(2, 1)),
+                derived(secret(), ClusterId.of(4), peerKey(1, 2), peerKey(2, 1)),
+                derived(secret(), CLUSTER, peerKey(1, 3), peerKey(2, 1)),
+                derived(secret(), CLUSTER, peerKey(1, 2), peerKey(2, 3)),
+                derived(secret(), CLUSTER, peerKey(3, 2), peerKey(2, 1)),
+                derived(secret(), CLUSTER, peerKey(1, 1), peerKey(2, 2))));
+        assertEquals(7, keys.size());
     }
 }

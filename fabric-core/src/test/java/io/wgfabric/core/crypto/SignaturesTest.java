@@ -20,52 +20,52 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The signatures of the fabric agree with Java's own implementation, whichever of the two signed. */
+/** Tests that the selected signature provider and the JDK's provider verify each other's signatures. */
 class SignaturesTest {
-    private static final byte[] TEXT = "a configuration".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] MESSAGE = "a configuration".getBytes(StandardCharsets.UTF_8);
 
     @ParameterizedTest
     @ValueSource(strings = {Signatures.ED25519, Signatures.ECDSA})
-    void agreesWithJavasOwn(String algorithm) throws GeneralSecurityException {
+    void interoperatesWithJdkProvider(String algorithm) throws GeneralSecurityException {
         KeyPair keys = keys(algorithm);
-        Provider java = Security.getProvider("SunEC");
-        Provider ours = Signatures.provider(algorithm);
+        Provider jdk = Security.getProvider("SunEC");
+        Provider selected = Signatures.provider(algorithm);
 
-        assertNotEquals(java, ours);
-        assertTrue(verify(java, algorithm, keys, TEXT, sign(ours, algorithm, keys)));
-        assertTrue(verify(ours, algorithm, keys, TEXT, sign(java, algorithm, keys)));
+        assertNotEquals(jdk, selected);
+        assertTrue(verify(jdk, algorithm, keys, MESSAGE, sign(selected, algorithm, keys)));
+        assertTrue(verify(selected, algorithm, keys, MESSAGE, sign(jdk, algorithm, keys)));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Signatures.ED25519, Signatures.ECDSA})
-    void refusesWhatWasAltered(String algorithm) throws GeneralSecurityException {
+    void rejectsModifiedMessageOrSignature(String algorithm) throws GeneralSecurityException {
         KeyPair keys = keys(algorithm);
-        Provider ours = Signatures.provider(algorithm);
-        byte[] signature = sign(ours, algorithm, keys);
+        Provider selected = Signatures.provider(algorithm);
+        byte[] signature = sign(selected, algorithm, keys);
         byte[] altered = signature.clone();
         altered[altered.length - 1] ^= 1;
 
-        assertFalse(verify(ours, algorithm, keys, "another".getBytes(StandardCharsets.UTF_8), signature));
-        assertFalse(verify(ours, algorithm, keys, TEXT, altered));
-        assertFalse(verify(ours, algorithm, keys(algorithm), TEXT, signature));
-        for (byte[] broken : new byte[][] {{}, {1, 2, 3}, new byte[64], new byte[1000]}) {
-            assertFalse(isAccepted(ours, algorithm, keys, broken));
+        assertFalse(verify(selected, algorithm, keys, "another".getBytes(StandardCharsets.UTF_8), signature));
+        assertFalse(verify(selected, algorithm, keys, MESSAGE, altered));
+        assertFalse(verify(selected, algorithm, keys(algorithm), MESSAGE, signature));
+        for (byte[] malformed : new byte[][] {{}, {1, 2, 3}, new byte[64], new byte[1000]}) {
+            assertFalse(isAccepted(selected, algorithm, keys, malformed));
         }
     }
 
     @ParameterizedTest
     @CsvSource({Signatures.ED25519 + "," + Signatures.ECDSA, Signatures.ECDSA + "," + Signatures.ED25519})
-    void refusesAKeyOfAnotherKind(String algorithm, String other) throws GeneralSecurityException {
-        KeyPair keys = keys(other);
+    void rejectsKeyOfWrongAlgorithm(String algorithm, String keyAlgorithm) throws GeneralSecurityException {
+        KeyPair keys = keys(keyAlgorithm);
         Signature signature = Signature.getInstance(algorithm, Signatures.provider(algorithm));
 
         assertThrows(InvalidKeyException.class, () -> signature.initSign(keys.getPrivate()));
         assertThrows(InvalidKeyException.class, () -> signature.initVerify(keys.getPublic()));
     }
 
-    /** An application that embeds the fabric keeps the cryptography that it had. */
+    /** Embedding the fabric must not change an application's default JCA providers. */
     @Test
-    void leavesTheApplicationsChoiceAlone() throws GeneralSecurityException {
+    void doesNotChangeDefaultProvider() throws GeneralSecurityException {
         Signatures.ed25519(0);
 
         assertEquals(
@@ -86,22 +86,22 @@ class SignaturesTest {
     private static byte[] sign(Provider provider, String algorithm, KeyPair keys) throws GeneralSecurityException {
         Signature signature = Signature.getInstance(algorithm, provider);
         signature.initSign(keys.getPrivate());
-        signature.update(TEXT);
+        signature.update(MESSAGE);
         return signature.sign();
     }
 
-    private static boolean verify(Provider provider, String algorithm, KeyPair keys, byte[] text, byte[] signature)
+    private static boolean verify(Provider provider, String algorithm, KeyPair keys, byte[] message, byte[] signature)
             throws GeneralSecurityException {
         Signature verification = Signature.getInstance(algorithm, provider);
         verification.initVerify(keys.getPublic());
-        verification.update(text);
+        verification.update(message);
         return verification.verify(signature);
     }
 
     private static boolean isAccepted(Provider provider, String algorithm, KeyPair keys, byte[] signature)
             throws GeneralSecurityException {
         try {
-            return verify(provider, algorithm, keys, TEXT, signature);
+            return verify(provider, algorithm, keys, MESSAGE, signature);
         } catch (SignatureException e) {
             return false;
         }

@@ -8,13 +8,13 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.JoinTokens;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.JoinTokenCodec;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.crypto.Pin;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -67,10 +67,10 @@ record Corpus(
     }
 
     private static Corpus make() {
-        KeyPair authorityPair = Keys.generateP256();
-        KeyPair tokenPair = Keys.generateEd25519();
-        KeyPair configPair = Keys.generateEd25519();
-        KeyPair nodePair = Keys.generateP256();
+        KeyPair authorityPair = KeyPairs.generateP256();
+        KeyPair tokenPair = KeyPairs.generateEd25519();
+        KeyPair configPair = KeyPairs.generateEd25519();
+        KeyPair nodePair = KeyPairs.generateP256();
         CertificateAuthority authority = CertificateAuthority.create(CLUSTER, authorityPair, TIME);
         JoinToken token = new JoinToken(
                 CLUSTER,
@@ -78,10 +78,10 @@ record Corpus(
                 Role.PEER,
                 TIME,
                 TIME.plus(Duration.ofHours(1)),
-                Pin.of(authority.certificate()),
+                CaPin.of(authority.certificate()),
                 List.of("m1.example.net:7443", "192.0.2.1:7443"));
-        String signed = new JoinTokens(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
-        var signer = authority.issueConfigSigner(CLUSTER, 1, configPair.getPublic(), TIME);
+        String signed = new JoinTokenCodec(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
+        var signer = authority.issueNetmapSigner(CLUSTER, 1, configPair.getPublic(), TIME);
         NetmapSigner netmaps = new NetmapSigner(configPair.getPrivate(), signer, authority.certificate());
         Netmap netmap = Netmap.of(Replay.of(Targets.state())).orElseThrow();
         Netmap later = Netmap.of(Replay.of(Targets.later())).orElseThrow();
@@ -89,7 +89,7 @@ record Corpus(
         return new Corpus(
                 ascii(signed),
                 Bytes.of(tokenPair.getPublic().getEncoded()),
-                Certificates.request(nodePair),
+                Certificates.createCsr(nodePair),
                 Certificates.encode(authority.issueNode(
                         nodePair.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(9)), TIME)),
                 Certificates.encode(signer),

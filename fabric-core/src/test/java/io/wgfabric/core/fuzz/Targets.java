@@ -27,19 +27,19 @@ import io.wgfabric.core.backup.BackupException;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.AuthorityCertificate;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.JoinTokens;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.JoinTokenCodec;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Pin;
 import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -165,19 +165,19 @@ final class Targets {
      * never trusted.
      */
     private Target.Reader tokens() {
-        JoinTokens tokens = new JoinTokens(
+        JoinTokenCodec tokens = new JoinTokenCodec(
                 Corpus.CLUSTER,
-                Keys.generateEd25519().getPrivate(),
-                Keys.decodePublic("Ed25519", corpus.tokenKey().toArray()));
-        JoinToken original = JoinToken.peek(new String(corpus.token().toArray(), StandardCharsets.UTF_8));
+                KeyPairs.generateEd25519().getPrivate(),
+                KeyPairs.decodePublic("Ed25519", corpus.tokenKey().toArray()));
+        JoinToken original = JoinToken.parseUnverified(new String(corpus.token().toArray(), StandardCharsets.UTF_8));
         return input -> {
             String text = new String(input, StandardCharsets.UTF_8);
             try {
-                JoinToken.peek(text);
+                JoinToken.parseUnverified(text);
             } catch (CryptoException e) {
                 assertEquals(1, String.valueOf(e.getMessage()).lines().count());
             }
-            if (tokens.verify(text) instanceof JoinTokens.Checked.Genuine genuine) {
+            if (tokens.verify(text) instanceof JoinTokenCodec.Verification.Valid genuine) {
                 assertEquals(original, genuine.token());
                 return true;
             }
@@ -187,7 +187,7 @@ final class Targets {
 
     private static boolean request(byte[] input) {
         try {
-            CertificateAuthority.subjectOf(Bytes.of(input));
+            CertificateAuthority.verifyCsr(Bytes.of(input));
             return true;
         } catch (CryptoException e) {
             return false;
@@ -207,10 +207,10 @@ final class Targets {
             return false;
         }
         Optional<NodeIdentity> identity = NodeIdentity.of(certificate);
-        boolean signer =
-                CertificateAuthority.configSigner(certificate, Corpus.CLUSTER).isPresent();
-        var unused = Pin.of(certificate);
-        FabricTrust trust = new FabricTrust(authority, Corpus.CLUSTER, any -> true, () -> Corpus.TIME);
+        boolean signer = CertificateAuthority.netmapSignerGeneration(certificate, Corpus.CLUSTER)
+                .isPresent();
+        var unused = CaPin.of(certificate);
+        ClusterTrustManager trust = new ClusterTrustManager(authority, Corpus.CLUSTER, any -> true, () -> Corpus.TIME);
         try {
             trust.checkClientTrusted(new X509Certificate[] {certificate}, "UNKNOWN");
             assertArrayEquals(
@@ -223,7 +223,7 @@ final class Targets {
 
     private Target.Reader netmaps() {
         NetmapVerifier verifier =
-                new NetmapVerifier(Corpus.CLUSTER, () -> Authorities.of(authority), () -> Corpus.TIME);
+                new NetmapVerifier(Corpus.CLUSTER, () -> TrustBundle.of(authority), () -> Corpus.TIME);
         Netmap original = verifier.verify(new String(corpus.netmap().toArray(), StandardCharsets.UTF_8));
         return input -> {
             try {
@@ -240,7 +240,7 @@ final class Targets {
      */
     private Target.Reader deltas() {
         NetmapVerifier verifier =
-                new NetmapVerifier(Corpus.CLUSTER, () -> Authorities.of(authority), () -> Corpus.TIME);
+                new NetmapVerifier(Corpus.CLUSTER, () -> TrustBundle.of(authority), () -> Corpus.TIME);
         String base = new String(corpus.netmap().toArray(), StandardCharsets.UTF_8);
         VerifiedNetmap have = verifier.verify(SignedNetmap.of(base), 1);
         Netmap next = Netmap.of(Replay.of(later())).orElseThrow();
@@ -270,7 +270,7 @@ final class Targets {
                 Corpus.CLUSTER,
                 state.find(NodeId.of(3)).orElseThrow(),
                 corpus.certificate(),
-                List.of(new AuthorityCertificate(2, corpus.authority(), corpus.authority())),
+                List.of(new CaCertificate(2, corpus.authority(), corpus.authority())),
                 "netmap",
                 null,
                 Bytes.of(new byte[32]),

@@ -10,9 +10,9 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.KeyPair;
 import java.time.Instant;
@@ -25,21 +25,21 @@ import java.util.stream.Stream;
 public final class Meshes {
     static final ClusterId CLUSTER = ClusterId.of(7);
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00.123456789Z");
-    static final CertificateAuthority AUTHORITY = CertificateAuthority.create(CLUSTER, Keys.generateP256(), NOW);
+    static final CertificateAuthority AUTHORITY = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
     public static final NetmapSigner SIGNER = signer(CLUSTER, 1, AUTHORITY);
 
     private Meshes() {}
 
     static NetmapSigner signer(ClusterId cluster, int generation, CertificateAuthority authority) {
-        KeyPair pair = Keys.generateEd25519();
+        KeyPair pair = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(cluster, generation, pair.getPublic(), NOW),
+                authority.issueNetmapSigner(cluster, generation, pair.getPublic(), NOW),
                 authority.certificate());
     }
 
     static NetmapVerifier verifier() {
-        return new NetmapVerifier(CLUSTER, () -> Authorities.of(AUTHORITY.certificate()), () -> NOW);
+        return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(AUTHORITY.certificate()), () -> NOW);
     }
 
     /** @param version another version makes a member that differs */

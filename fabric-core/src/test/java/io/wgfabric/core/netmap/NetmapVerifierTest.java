@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -105,7 +105,7 @@ class NetmapVerifierTest {
                 "is of cluster",
                 () -> verifier.follow(have, Meshes.SIGNER.sign(foreign).line(), 1));
         NetmapSigner stranger =
-                Meshes.signer(other, 1, CertificateAuthority.create(other, Keys.generateP256(), Meshes.NOW));
+                Meshes.signer(other, 1, CertificateAuthority.create(other, KeyPairs.generateP256(), Meshes.NOW));
         assertRefused(
                 "altered or forged",
                 () -> verifier.follow(have, stranger.sign(foreign).line(), 1));
@@ -130,7 +130,7 @@ class NetmapVerifierTest {
     void aDeltaIsRefusedOnceItsSignerHasExpired() {
         Instant[] now = {Meshes.NOW};
         NetmapVerifier aging =
-                new NetmapVerifier(Meshes.CLUSTER, () -> Authorities.of(Meshes.AUTHORITY.certificate()), () -> now[0]);
+                new NetmapVerifier(Meshes.CLUSTER, () -> TrustBundle.of(Meshes.AUTHORITY.certificate()), () -> now[0]);
         aging.follow(have, line, 1);
         now[0] = Meshes.NOW.plus(Duration.ofDays(365 * 200));
         assertRefused("cannot be verified", () -> aging.follow(have, line, 1));
@@ -138,10 +138,10 @@ class NetmapVerifierTest {
 
     @Test
     void aDeltaIsRefusedOnceItsSignersAuthorityIsBelievedNoMore() {
-        CertificateAuthority other = CertificateAuthority.create(Meshes.CLUSTER, Keys.generateP256(), Meshes.NOW);
+        CertificateAuthority other = CertificateAuthority.create(Meshes.CLUSTER, KeyPairs.generateP256(), Meshes.NOW);
         CertificateAuthority[] believed = {Meshes.AUTHORITY};
         NetmapVerifier follower =
-                new NetmapVerifier(Meshes.CLUSTER, () -> Authorities.of(believed[0].certificate()), () -> Meshes.NOW);
+                new NetmapVerifier(Meshes.CLUSTER, () -> TrustBundle.of(believed[0].certificate()), () -> Meshes.NOW);
         follower.follow(have, line, 1);
         believed[0] = other;
         assertRefused("not signed by this cluster", () -> follower.follow(have, line, 1));

@@ -11,7 +11,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
@@ -36,11 +36,11 @@ class DriftTest {
     private long state = 1;
 
     private static NetmapSigner signer() {
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, Keys.generateP256(), START);
-        KeyPair pair = Keys.generateEd25519();
+        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), START);
+        KeyPair pair = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(CLUSTER, 1, pair.getPublic(), START),
+                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), START),
                 authority.certificate());
     }
 

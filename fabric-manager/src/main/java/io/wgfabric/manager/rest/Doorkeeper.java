@@ -7,11 +7,11 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RemovedNode;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.wire.ProblemType;
@@ -67,7 +67,7 @@ final class Doorkeeper {
     private static final int MAX_REMEMBERED = 10_000;
 
     private final Fabric fabric;
-    private final FabricTrust trust;
+    private final ClusterTrustManager trust;
     private final RefusalLedger refusals;
     private final InstantSource clock;
     private final SourceLimit limit;
@@ -78,11 +78,11 @@ final class Doorkeeper {
     private final Map<X509Certificate, NodeIdentity> verified;
 
     /** The authorities under which they were verified; guarded by {@link #verified}. */
-    private @Nullable Authorities verifiedUnder;
+    private @Nullable TrustBundle verifiedUnder;
 
     Doorkeeper(
             Fabric fabric,
-            FabricTrust trust,
+            ClusterTrustManager trust,
             RefusalLedger refusals,
             SourceLimit limit,
             Sessions sessions,
@@ -188,7 +188,7 @@ final class Doorkeeper {
         }
         if (authorization != null && authorization.startsWith(BEARER)) {
             return OperatorCredential.parse(authorization.substring(BEARER.length()))
-                    .flatMap(credential -> view.operator(credential.id()).filter(credential::proves))
+                    .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
                     .<Caller>map(operator -> new Caller.Credentialed(operator, from))
                     .orElse(new Caller.Nobody(from, "no operator has this credential, or it was revoked"));
         }
@@ -225,10 +225,10 @@ final class Doorkeeper {
         }
         Instant expires = certificate.getNotAfter().toInstant();
         Instant now = clock.instant();
-        if (now.isAfter(expires) && !now.isAfter(Renewal.admittedUntil(certificate, letIn(node)))) {
+        if (now.isAfter(expires) && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, letIn(node)))) {
             return new Caller.Lapsed(node, "expired at " + expires, view.stateVersion(), from);
         }
-        if (Renewal.isNotYetValid(certificate, now)) {
+        if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
             Instant begins = certificate.getNotBefore().toInstant();
             return new Caller.Lapsed(node, "is valid only from " + begins + " on", view.stateVersion(), from);
         }
@@ -289,7 +289,7 @@ final class Doorkeeper {
     /** Returns the node that the certificate belongs to, even if it is not valid at this time. */
     private NodeIdentity identity(X509Certificate[] chain) throws CertificateException {
         X509Certificate certificate = chain[0];
-        Authorities believed = trust.authorities();
+        TrustBundle believed = trust.trustBundle();
         NodeIdentity known;
         synchronized (verified) {
             if (!believed.equals(verifiedUnder)) {
@@ -301,7 +301,7 @@ final class Doorkeeper {
         if (known != null) {
             return known;
         }
-        NodeIdentity identity = trust.genuine(chain);
+        NodeIdentity identity = trust.verifyIgnoringValidity(chain);
         synchronized (verified) {
             if (believed.equals(verifiedUnder)) {
                 verified.put(certificate, identity);

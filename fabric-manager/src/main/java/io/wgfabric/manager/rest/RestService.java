@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.Handler;
@@ -69,8 +69,8 @@ public final class RestService implements Handler, AutoCloseable {
 
     RestService(Core core, Duration stall, SourceLimit limit, int streams) {
         this.core = core;
-        FabricTrust trust =
-                new FabricTrust(core.keyring()::authorities, core.keyring().cluster(), identity -> true, core.clock());
+        ClusterTrustManager trust = new ClusterTrustManager(
+                core.keyring()::authorities, core.keyring().cluster(), identity -> true, core.clock());
         Sessions sessions = new Sessions(core.clock());
         people = new People(core.fabric(), core.clock());
         door = new Doorkeeper(core.fabric(), trust, core.refusals(), limit, sessions, people, core.clock());

@@ -4,10 +4,10 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -36,7 +36,7 @@ public final class Access {
      *
      * @param trust decides which managers the client believes
      */
-    public record Way(ControlClient client, FabricTrust trust) {}
+    public record Way(ControlClient client, ClusterTrustManager trust) {}
 
     private Access() {}
 
@@ -54,7 +54,7 @@ public final class Access {
         return operator(
                 operator,
                 List.of(),
-                trust(believed(operator), operator.cluster()).whenSucceeded(next -> follow(operator, next, file)));
+                trust(believed(operator), operator.cluster()).withNewCaListener(next -> follow(operator, next, file)));
     }
 
     /**
@@ -72,8 +72,8 @@ public final class Access {
         }
     }
 
-    private static Supplier<Authorities> believed(OperatorFile operator) {
-        Authorities authorities = Authorities.of(Certificates.decode(operator.authority()));
+    private static Supplier<TrustBundle> believed(OperatorFile operator) {
+        TrustBundle authorities = TrustBundle.of(Certificates.decode(operator.authority()));
         return () -> authorities;
     }
 
@@ -147,12 +147,12 @@ public final class Access {
             if (Files.exists(file)) {
                 OperatorFile operator = OperatorFile.read(file);
                 // The manager follows rotations whether or not somebody uses the file.
-                Supplier<Authorities> authorities = node.hasJoined() ? node::believed : believed(operator);
+                Supplier<TrustBundle> authorities = node.hasJoined() ? node::believed : believed(operator);
                 return operator(operator, managers, trust(authorities, operator.cluster()));
             }
             if (node.hasJoined() && !managers.isEmpty()) {
                 NodeStore.Identity identity = node.identity();
-                FabricTrust trust = trust(node::believed, identity.cluster());
+                ClusterTrustManager trust = trust(node::believed, identity.cluster());
                 return new Way(new ControlClient(Credentials.of(node).tls(trust), managers, null), trust);
             }
         } catch (AccessDeniedException e) {
@@ -167,15 +167,16 @@ public final class Access {
                         : "no right to read " + data + "; run as its owner, or use --context");
     }
 
-    private static Way operator(OperatorFile operator, List<String> more, FabricTrust trust) {
+    private static Way operator(OperatorFile operator, List<String> more, ClusterTrustManager trust) {
         Set<String> managers = new LinkedHashSet<>(operator.managers());
         managers.addAll(more);
-        return new Way(new ControlClient(Tls.context(trust), List.copyOf(managers), operator.credential()), trust);
+        return new Way(
+                new ControlClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()), trust);
     }
 
     /** Returns a client without a credential, which believes the managers of this file's cluster. */
     public static ControlClient anonymous(OperatorFile file) {
-        return new ControlClient(Tls.context(trust(believed(file), file.cluster())), file.managers(), null);
+        return new ControlClient(TlsContexts.context(trust(believed(file), file.cluster())), file.managers(), null);
     }
 
     /** Returns a client with an operator's file that is not stored yet. */
@@ -201,7 +202,8 @@ public final class Access {
         return DataFolder.managers(data).replication();
     }
 
-    private static FabricTrust trust(Supplier<Authorities> authorities, ClusterId cluster) {
-        return new FabricTrust(authorities, cluster, identity -> identity.role() == Role.MGMT, InstantSource.system());
+    private static ClusterTrustManager trust(Supplier<TrustBundle> authorities, ClusterId cluster) {
+        return new ClusterTrustManager(
+                authorities, cluster, identity -> identity.role() == Role.MGMT, InstantSource.system());
     }
 }

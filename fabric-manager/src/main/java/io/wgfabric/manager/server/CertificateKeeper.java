@@ -3,8 +3,8 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
@@ -38,9 +38,9 @@ final class CertificateKeeper {
      * clock that nobody has confirmed: a certificate from a clock that is ahead would shut this manager out.
      */
     private boolean isDue(X509Certificate shown) {
-        return !Renewal.isValid(shown, clock.instant())
+        return !CertificateRenewalPolicy.isValid(shown, clock.instant())
                 || clock.agreed()
-                        .filter(now -> !now.isBefore(Renewal.dueAt(shown)))
+                        .filter(now -> !now.isBefore(CertificateRenewalPolicy.dueAt(shown)))
                         .isPresent();
     }
 
@@ -48,9 +48,9 @@ final class CertificateKeeper {
      * Returns whether another authority issues by now. A state that is older than what this manager knows does not
      * count.
      */
-    private boolean isOutdated(X509Certificate shown, Authorities newest) {
+    private boolean isOutdated(X509Certificate shown, TrustBundle newest) {
         return newest.equals(credentials.authorities())
-                && newest.generationOf(shown) != newest.generationOf(newest.used());
+                && newest.generationOf(shown) != newest.generationOf(newest.activeCa());
     }
 
     /** Returns the generation of the authority that issued this manager's certificate. */

@@ -4,9 +4,9 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
 import java.security.PrivateKey;
@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * than its state has so far. Thread-safe.
  */
 final class Credentials {
-    private final ShownCertificate shown;
-    private volatile Authorities authorities;
+    private final ReloadableKeyManager shown;
+    private volatile TrustBundle authorities;
 
     /** The signing keys of the state that was read last. */
     private volatile @Nullable SigningKeyGenerations seen;
 
-    Credentials(PrivateKey key, X509Certificate certificate, Authorities authorities) {
-        shown = new ShownCertificate(key, certificate, authorities);
+    Credentials(PrivateKey key, X509Certificate certificate, TrustBundle authorities) {
+        shown = new ReloadableKeyManager(key, certificate, authorities);
         this.authorities = authorities;
     }
 
@@ -40,7 +40,7 @@ final class Credentials {
         return shown.certificate();
     }
 
-    Authorities authorities() {
+    TrustBundle authorities() {
         return authorities;
     }
 
@@ -48,13 +48,13 @@ final class Credentials {
     void follow(FabricView view) {
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(seen)) {
-            believe(Authorities.of(Netmap.authorities(view)));
+            believe(TrustBundle.of(Netmap.authorities(view)));
             seen = keys;
         }
     }
 
-    private synchronized void believe(Authorities newest) {
-        if (newest.areLaterThan(authorities)) {
+    private synchronized void believe(TrustBundle newest) {
+        if (newest.isNewerThan(authorities)) {
             authorities = newest;
             shown.replace(shown.certificate(), newest);
         }
@@ -65,12 +65,12 @@ final class Credentials {
         shown.replace(certificate, authorities);
     }
 
-    ShownCertificate keys() {
+    ReloadableKeyManager keys() {
         return shown;
     }
 
     SSLContext tls(X509ExtendedTrustManager trust) {
-        return Tls.context(shown, trust);
+        return TlsContexts.context(shown, trust);
     }
 
     @Override

@@ -7,7 +7,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.StateVersion;
-import io.wgfabric.core.crypto.Authorities;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.Conductor;
 import io.wgfabric.core.manager.RefusalLedger;
@@ -79,7 +79,7 @@ final class Duties implements AutoCloseable {
     private volatile @Nullable Reachable told;
 
     /** The authorities that were stored last; only {@link #rememberAuthority} uses them. */
-    private @Nullable Authorities remembered;
+    private @Nullable TrustBundle remembered;
 
     /** Whether this manager is stopping. Only {@link #lookAround} uses this field and the next ones. */
     private boolean over;
@@ -314,12 +314,12 @@ final class Duties implements AutoCloseable {
     }
 
     private void rememberAuthority() {
-        Authorities newest = core.keyring().authorities();
+        TrustBundle newest = core.keyring().authorities();
         if (newest.equals(remembered)) {
             return;
         }
         try {
-            folder.followAuthority(newest.used());
+            folder.followAuthority(newest.activeCa());
             remembered = newest;
         } catch (IOException e) {
             LOGGER.log(Level.WARNING, e.getMessage());

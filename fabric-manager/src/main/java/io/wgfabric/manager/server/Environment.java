@@ -26,7 +26,15 @@ public record Environment(
         Duration certificateLife) {
 
     public Environment(Front front, LogOpener replication, Mesh mesh, InstantSource clock, Consumer<String> progress) {
-        this(front, replication, mesh, clock, progress, Levels.NEWEST, Passphrase.NONE, CertificateAuthority.NODE_LIFE);
+        this(
+                front,
+                replication,
+                mesh,
+                clock,
+                progress,
+                Levels.NEWEST,
+                Passphrase.NONE,
+                CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
     /** Returns this environment as older software would have it. */

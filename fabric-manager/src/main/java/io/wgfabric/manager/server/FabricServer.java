@@ -213,7 +213,7 @@ public final class FabricServer implements AutoCloseable {
                 .serve(
                         service,
                         credentials.keys(),
-                        new OpenTrust(credentials.authorities().used()),
+                        new OpenTrust(credentials.authorities().activeCa()),
                         settings));
         Duties duties = new Duties(
                 core,

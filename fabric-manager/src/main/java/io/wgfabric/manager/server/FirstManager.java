@@ -9,7 +9,7 @@ import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
@@ -28,7 +28,7 @@ record FirstManager(ClusterKeyring keyring, NodeId self, KeyPair tls, X509Certif
 
     static FirstManager prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());
-        KeyPair tls = Keys.generateP256();
+        KeyPair tls = KeyPairs.generateP256();
         X509Certificate certificate = keyring.authority()
                 .issueNode(tls.getPublic(), new NodeIdentity(keyring.cluster(), Role.MGMT, self), clock.instant());
         return new FirstManager(keyring, self, tls, certificate);

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.core.crypto.ShownCertificate;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.rest.RestService;
 import java.io.IOException;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -15,5 +15,6 @@ public interface Front {
     void check(Settings settings) throws IOException;
 
     /** Serves until the result is closed, in TLS 1.3 with these keys, and lets clients show a certificate. */
-    AutoCloseable serve(RestService service, ShownCertificate keys, X509ExtendedTrustManager trust, Settings settings);
+    AutoCloseable serve(
+            RestService service, ReloadableKeyManager keys, X509ExtendedTrustManager trust, Settings settings);
 }

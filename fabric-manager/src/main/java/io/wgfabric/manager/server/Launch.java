@@ -9,8 +9,8 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -161,7 +161,7 @@ final class Launch {
         NodeStore.Identity identity = folder.node().identity();
         Credentials credentials = Credentials.of(folder.node());
         HostPort api = before.api();
-        FabricTrust itself = new FabricTrust(
+        ClusterTrustManager itself = new ClusterTrustManager(
                 credentials::authorities,
                 identity.cluster(),
                 other -> other.node().equals(identity.node()),

@@ -5,8 +5,8 @@ import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
@@ -54,7 +54,7 @@ final class MembershipQuestion {
     static MembershipQuestion of(DataFolder folder, Credentials credentials, ReplicatedFabric fabric)
             throws IOException {
         NodeStore.Identity identity = folder.node().identity();
-        FabricTrust managers = new FabricTrust(
+        ClusterTrustManager managers = new ClusterTrustManager(
                 credentials::authorities,
                 identity.cluster(),
                 other -> other.role() == Role.MGMT && !other.node().equals(identity.node()),

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.Provider;
@@ -32,7 +32,7 @@ public final class NativeCrypto {
                         && provider.getService("Signature", "SHA256withECDSA") != null) {
                     Security.insertProviderAt(provider, 1);
                     // The provider is fast at that curve.
-                    Tls.useOneCurve();
+                    TlsContexts.restrictToP256();
                     return true;
                 }
             }

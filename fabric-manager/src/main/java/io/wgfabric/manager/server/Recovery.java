@@ -10,7 +10,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.Replay;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
@@ -233,7 +233,7 @@ public final class Recovery implements AutoCloseable {
     /** Returns a TLS context that shows this manager's certificate and believes managers of its cluster. */
     private SSLContext managerTls() throws IOException {
         Credentials credentials = Credentials.of(folder.node());
-        return credentials.tls(new FabricTrust(
+        return credentials.tls(new ClusterTrustManager(
                 credentials::authorities, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -47,8 +47,8 @@ final class ReplicaPlace {
             throws IOException {
         InstantSource clock = environment.clock();
         ReplicaPlace place = new ReplicaPlace(cluster, credentials, others, clock);
-        FabricTrust managers =
-                new FabricTrust(credentials::authorities, cluster, place.trust, () -> place.clock.instant());
+        ClusterTrustManager managers =
+                new ClusterTrustManager(credentials::authorities, cluster, place.trust, () -> place.clock.instant());
         ReplicatedFabric fabric = ReplicatedFabric.open(
                 environment
                         .replication()

@@ -4,7 +4,7 @@ import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerKey;
-import io.wgfabric.core.crypto.PassphraseLock;
+import io.wgfabric.core.crypto.PassphraseCipher;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -46,7 +46,7 @@ final class SealingKeyFile {
             int version,
             byte @Nullable [] managerKey,
             byte @Nullable [] sealingKey,
-            PassphraseLock.@Nullable Locked locked) {
+            PassphraseCipher.@Nullable EncryptedSecret locked) {
         @Override
         public String toString() {
             return "SealingKeyFile.Stored";
@@ -56,10 +56,10 @@ final class SealingKeyFile {
     private final Path file;
     private final ManagerKey managerKey;
     private byte @Nullable [] sealingKey;
-    private @Nullable PassphraseLock lock;
+    private @Nullable PassphraseCipher lock;
 
     private SealingKeyFile(
-            Path file, ManagerKey managerKey, byte @Nullable [] sealingKey, @Nullable PassphraseLock lock) {
+            Path file, ManagerKey managerKey, byte @Nullable [] sealingKey, @Nullable PassphraseCipher lock) {
         this.file = file;
         this.managerKey = managerKey;
         this.sealingKey = sealingKey;
@@ -86,9 +86,9 @@ final class SealingKeyFile {
         return made;
     }
 
-    private static PassphraseLock locking(byte[] passphrase) throws IOException {
+    private static PassphraseCipher locking(byte[] passphrase) throws IOException {
         try {
-            return PassphraseLock.create(passphrase);
+            return PassphraseCipher.create(passphrase);
         } catch (CryptoException e) {
             throw new IOException(e.getMessage(), e);
         } finally {
@@ -148,7 +148,7 @@ final class SealingKeyFile {
             throw new IOException(file + " has version " + stored.version() + ", and this program knows " + VERSION
                     + "; install a newer version");
         }
-        PassphraseLock.Locked locked = stored.locked();
+        PassphraseCipher.EncryptedSecret locked = stored.locked();
         byte[] managerKey = stored.managerKey();
         if (locked != null) {
             return unlock(file, locked, passphrase);
@@ -167,7 +167,7 @@ final class SealingKeyFile {
         return new SealingKeyFile(file, ManagerKey.of(managerKey), stored.sealingKey(), null);
     }
 
-    private static SealingKeyFile unlock(Path file, PassphraseLock.Locked locked, Passphrase passphrase)
+    private static SealingKeyFile unlock(Path file, PassphraseCipher.EncryptedSecret locked, Passphrase passphrase)
             throws IOException {
         byte[] secret = passphrase.read(true);
         if (secret == null) {
@@ -175,8 +175,8 @@ final class SealingKeyFile {
                     file + " is locked; give its passphrase with --passphrase-file or as FABRIC_PASSPHRASE");
         }
         try {
-            PassphraseLock lock = PassphraseLock.of(locked, secret);
-            byte[] opened = lock.open(locked);
+            PassphraseCipher lock = PassphraseCipher.of(locked, secret);
+            byte[] opened = lock.decrypt(locked);
             byte[] managerKey = Arrays.copyOf(opened, ManagerKey.SECRET_BYTES);
             byte[] sealingKey = opened.length == ManagerKey.SECRET_BYTES
                     ? null
@@ -228,14 +228,14 @@ final class SealingKeyFile {
     private void write() throws IOException {
         byte[] manager = managerKey.secretBytes();
         byte[] sealing = sealingKey == null ? new byte[0] : sealingKey;
-        PassphraseLock with = lock;
+        PassphraseCipher with = lock;
         Stored stored;
         if (with == null) {
             stored = new Stored(VERSION, manager, sealingKey, null);
         } else {
             byte[] both = Arrays.copyOf(manager, manager.length + sealing.length);
             System.arraycopy(sealing, 0, both, manager.length, sealing.length);
-            stored = new Stored(VERSION, null, null, with.lock(both));
+            stored = new Stored(VERSION, null, null, with.encrypt(both));
             Arrays.fill(both, (byte) 0);
         }
         byte[] bytes = Json.mapper().writeValueAsBytes(stored);

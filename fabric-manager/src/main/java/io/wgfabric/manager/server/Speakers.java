@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.api.ClusterId;
-import io.wgfabric.core.crypto.Authorities;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TrustBundle;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Speakers implements Function<X509Certificate[], Optional<String>> {
     private static final int MAX_REMEMBERED = 100;
 
-    private final FabricTrust trust;
+    private final ClusterTrustManager trust;
     private final Map<X509Certificate, String> remembered = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
@@ -30,15 +30,15 @@ final class Speakers implements Function<X509Certificate[], Optional<String>> {
             return size() > MAX_REMEMBERED;
         }
     };
-    private @Nullable Authorities under;
+    private @Nullable TrustBundle under;
 
-    Speakers(ClusterId cluster, Supplier<Authorities> authorities) {
-        trust = new FabricTrust(authorities, cluster, any -> true, InstantSource.system());
+    Speakers(ClusterId cluster, Supplier<TrustBundle> authorities) {
+        trust = new ClusterTrustManager(authorities, cluster, any -> true, InstantSource.system());
     }
 
     @Override
     public synchronized Optional<String> apply(X509Certificate[] chain) {
-        Authorities now = trust.authorities();
+        TrustBundle now = trust.trustBundle();
         if (!now.equals(under)) {
             remembered.clear();
             under = now;
@@ -55,7 +55,7 @@ final class Speakers implements Function<X509Certificate[], Optional<String>> {
 
     private Optional<String> speaker(X509Certificate[] chain) {
         try {
-            return Optional.of(trust.genuine(chain).node().text());
+            return Optional.of(trust.verifyIgnoringValidity(chain).node().text());
         } catch (CertificateException e) {
             return Optional.empty();
         }

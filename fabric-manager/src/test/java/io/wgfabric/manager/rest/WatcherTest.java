@@ -11,7 +11,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -43,11 +43,11 @@ class WatcherTest {
     private int timed;
 
     private static NetmapSigner signer() {
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
-        KeyPair pair = Keys.generateEd25519();
+        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+        KeyPair pair = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(CLUSTER, 1, pair.getPublic(), Instant.now()),
+                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), Instant.now()),
                 authority.certificate());
     }
 

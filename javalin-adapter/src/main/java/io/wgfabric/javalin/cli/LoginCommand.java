@@ -6,8 +6,8 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.Replies;
 import io.wgfabric.core.wire.Replies.ProviderOffer;
 import io.wgfabric.core.wire.Replies.SignInOffer;
@@ -87,9 +87,10 @@ final class LoginCommand implements Callable<Integer> {
         String context = name == null ? cluster.text() : name;
         Contexts contexts = Contexts.ofUser();
         Path file = contexts.placeOfPerson(context);
-        PinTrust trust = new PinTrust(cluster, Bytes.parseHex(parts.group(2)), InstantSource.system());
-        ProviderOffer offer = offer(new ControlClient(Tls.context(trust), places.texts(), null));
-        Bytes authority = Certificates.encode(Objects.requireNonNull(trust.authority()));
+        PinnedTrustManager trust =
+                new PinnedTrustManager(cluster, Bytes.parseHex(parts.group(2)), InstantSource.system());
+        ProviderOffer offer = offer(new ControlClient(TlsContexts.context(trust), places.texts(), null));
+        Bytes authority = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
         signIn(new OperatorFile(cluster, places.texts(), authority, ""), offer, file);
         contexts.use(context);
     }

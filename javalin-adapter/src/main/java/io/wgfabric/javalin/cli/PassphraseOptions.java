@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.core.crypto.PassphraseLock;
+import io.wgfabric.core.crypto.PassphraseCipher;
 import io.wgfabric.manager.server.Passphrase;
 import java.io.Console;
 import java.io.IOException;
@@ -45,15 +45,15 @@ final class PassphraseOptions implements Passphrase {
     /** Returns the first line of a file; the caller wipes the array. */
     static byte[] readFile(Path file) throws IOException {
         // There is room for the line's end, and for one byte more, which shows that the line is too long.
-        byte[] buffer = new byte[PassphraseLock.MAX_PASSPHRASE + 3];
+        byte[] buffer = new byte[PassphraseCipher.MAX_PASSPHRASE_BYTES + 3];
         try (InputStream in = Files.newInputStream(file)) {
             int length = in.readNBytes(buffer, 0, buffer.length);
             int end = 0;
             while (end < length && buffer[end] != '\n' && buffer[end] != '\r') {
                 end++;
             }
-            if (end == 0 || end > PassphraseLock.MAX_PASSPHRASE) {
-                throw new IOException(file + " has no passphrase of at most " + PassphraseLock.MAX_PASSPHRASE
+            if (end == 0 || end > PassphraseCipher.MAX_PASSPHRASE_BYTES) {
+                throw new IOException(file + " has no passphrase of at most " + PassphraseCipher.MAX_PASSPHRASE_BYTES
                         + " bytes in its first line");
             }
             return Arrays.copyOf(buffer, end);

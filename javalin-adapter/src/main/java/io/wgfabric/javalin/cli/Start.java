@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.Preload;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.Version;
 import io.wgfabric.javalin.cli.CommandChannel.Frame;
 import io.wgfabric.javalin.cli.CommandChannel.Kind;
@@ -52,7 +52,7 @@ public final class Start {
 
     /** Returns the exit status of an agent, or {@link #NOT_TAKEN} if its line is one for picocli. */
     private static int runAgent(String[] arguments) {
-        Tls.useOneCurve();
+        TlsContexts.restrictToP256();
         new Preload(arguments[1].equals("join")).start();
         Optional<AgentCommand> command =
                 AgentCommand.of(List.of(arguments).subList(1, arguments.length), System.getenv());

@@ -8,8 +8,8 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.Tunnels;
 import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Renewal;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.javalin.doctor.ManagerChecks.Sight;
 import io.wgfabric.javalin.doctor.NodeChecks.Holder;
@@ -141,7 +141,7 @@ public final class Doctor {
                     certificate.getNotBefore().toInstant(),
                     certificate.getNotAfter().toInstant(),
                     now,
-                    Renewal.isNotYetValid(certificate, now) ? apart(place) : null,
+                    CertificateRenewalPolicy.isNotYetValid(certificate, now) ? apart(place) : null,
                     place.start()));
             NodeStore.Identity identity = node.identity();
             Settings settings = place.settings();

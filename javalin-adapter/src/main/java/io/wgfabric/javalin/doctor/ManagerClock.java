@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.doctor;
 
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -29,10 +29,10 @@ final class ManagerClock {
     private final InstantSource clock;
 
     /** @param trust decides which managers are believed, whatever the time */
-    ManagerClock(FabricTrust trust, InstantSource clock) {
+    ManagerClock(ClusterTrustManager trust, InstantSource clock) {
         this.clock = clock;
         client = HttpClient.newBuilder()
-                .sslContext(Tls.context(new AnyTime(trust)))
+                .sslContext(TlsContexts.context(new AnyTime(trust)))
                 .connectTimeout(LIMIT)
                 .build();
     }
@@ -75,15 +75,15 @@ final class ManagerClock {
      * Believes a manager of the cluster even if its certificate is not valid now, since its clock or ours may be wrong.
      */
     private static final class AnyTime extends X509ExtendedTrustManager {
-        private final FabricTrust trust;
+        private final ClusterTrustManager trust;
 
-        AnyTime(FabricTrust trust) {
+        AnyTime(ClusterTrustManager trust) {
             this.trust = trust;
         }
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            var unused = trust.genuine(chain);
+            var unused = trust.verifyIgnoringValidity(chain);
         }
 
         @Override

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.doctor;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.FabricTrust;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.javalin.doctor.ManagerChecks.Sight;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ final class ManagerProbe {
     private final ManagerClock clocks;
 
     /** @param trust decides which managers the client believes */
-    ManagerProbe(ControlClient client, FabricTrust trust, InstantSource clock) {
+    ManagerProbe(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
         clocks = new ManagerClock(trust, clock);
     }

@@ -5,7 +5,7 @@ import static io.wgfabric.javalin.doctor.Finding.ok;
 import static io.wgfabric.javalin.doctor.Finding.warning;
 
 import io.wgfabric.agent.wireguard.Obstacles;
-import io.wgfabric.core.crypto.Renewal;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ final class NodeChecks {
                             "start the node, and it renews: " + start)
                     : failed(CERTIFICATE, found, "set the clock of this machine, with NTP");
         }
-        if (now.isAfter(until.plus(Renewal.GRACE))) {
+        if (now.isAfter(until.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
             return failed(
                     CERTIFICATE,
                     "it expired at " + until + ", too long ago to be renewed",

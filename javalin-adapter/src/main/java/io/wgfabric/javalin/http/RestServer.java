@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.http;
 
 import io.javalin.Javalin;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.Front;
 import io.wgfabric.manager.server.ServerPorts;
@@ -37,10 +37,10 @@ public final class RestServer implements AutoCloseable {
 
         @Override
         public AutoCloseable serve(
-                RestService service, ShownCertificate keys, X509ExtendedTrustManager trust, Settings settings) {
+                RestService service, ReloadableKeyManager keys, X509ExtendedTrustManager trust, Settings settings) {
             return start(
                     service,
-                    Tls.context(keys, trust),
+                    TlsContexts.context(keys, trust),
                     InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
                     ConnectionLimits.DEFAULT);
         }

@@ -7,7 +7,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.state.InternalCommand;
@@ -135,7 +135,7 @@ final class Callers implements AutoCloseable {
     }
 
     private static Asked ask(Client client, String route, NodeId node, LoneManager manager) throws Exception {
-        return ask(client, route, node, manager, Keys.generateP256());
+        return ask(client, route, node, manager, KeyPairs.generateP256());
     }
 
     /** @param identity the key of the asker's certificate */
@@ -161,7 +161,7 @@ final class Callers implements AutoCloseable {
      * whether the server asks for it or not.
      */
     private Client shows(LoneManager issuer, NodeId node) throws Exception {
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(issuer.core.keyring().cluster(), Role.PEER, node);
         Duration ago = issuer == admin ? LONG_AGO : Duration.ZERO;
         X509Certificate certificate = issuer.core

@@ -14,11 +14,11 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.crypto.Renewal;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
 import java.io.IOException;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what a node can do with its certificate as that ages, and how it gets the next one. */
 class CertificateTest {
-    private static final Duration LIFE = CertificateAuthority.NODE_LIFE;
+    private static final Duration LIFE = CertificateAuthority.NODE_CERT_LIFETIME;
 
     /**
      * Returns a node's client for one manager. It accepts the manager's certificate at any time: that expires in these
@@ -45,7 +45,7 @@ class CertificateTest {
     }
 
     private static SSLContext tls(LoneManager manager, KeyPair pair, X509Certificate certificate) {
-        return Tls.context(
+        return TlsContexts.context(
                 pair.getPrivate(),
                 certificate,
                 manager.core.keyring().authority().certificate(),
@@ -61,7 +61,7 @@ class CertificateTest {
     }
 
     private static CertificateRequest request(KeyPair pair) {
-        return new CertificateRequest(Certificates.request(pair));
+        return new CertificateRequest(Certificates.createCsr(pair));
     }
 
     @Test
@@ -101,7 +101,7 @@ class CertificateTest {
             assertEquals(
                     200, lapsed.ask("POST", path(node), request(node.pair())).status());
 
-            manager.clock.advance(Renewal.GRACE);
+            manager.clock.advance(CertificateRenewalPolicy.GRACE_PERIOD);
             Reply late = lapsed.ask("POST", path(node), request(node.pair()));
             assertEquals(401, late.status(), late.body());
             assertTrue(late.body().contains("too long ago"), late.body());
@@ -110,7 +110,7 @@ class CertificateTest {
             manager.submit(new RenewNode(node.id()));
             assertEquals(
                     200, lapsed.ask("POST", path(node), request(node.pair())).status());
-            manager.clock.advance(Renewal.GRACE.plusMinutes(1));
+            manager.clock.advance(CertificateRenewalPolicy.GRACE_PERIOD.plusMinutes(1));
             assertEquals(
                     401, lapsed.ask("POST", path(node), request(node.pair())).status());
         }
@@ -195,11 +195,11 @@ class CertificateTest {
             LoneManager.Joined node = manager.join("p1");
             ClusterId cluster = manager.core.keyring().cluster();
             CertificateAuthority foreign =
-                    CertificateAuthority.create(cluster, Keys.generateP256(), manager.clock.instant());
-            KeyPair pair = Keys.generateP256();
+                    CertificateAuthority.create(cluster, KeyPairs.generateP256(), manager.clock.instant());
+            KeyPair pair = KeyPairs.generateP256();
             X509Certificate forged = foreign.issueNode(
                     pair.getPublic(), new NodeIdentity(cluster, Role.PEER, node.id()), manager.clock.instant());
-            SSLContext tls = Tls.context(pair.getPrivate(), forged, foreign.certificate(), manager.anyAge());
+            SSLContext tls = TlsContexts.context(pair.getPrivate(), forged, foreign.certificate(), manager.anyAge());
 
             for (String route : new String[] {"GET /v1/netmap", "POST " + path(node)}) {
                 String[] parts = route.split(" ", 2);
@@ -214,7 +214,7 @@ class CertificateTest {
     void certificateOfTomorrowIsNamed_andIsGoodForTheNextOneAlone() throws Exception {
         try (LoneManager manager = LoneManager.start()) {
             LoneManager.Joined node = manager.join("p1");
-            KeyPair pair = Keys.generateP256();
+            KeyPair pair = KeyPairs.generateP256();
             Instant tomorrow = manager.clock.instant().plus(Duration.ofDays(1));
             X509Certificate early = manager.core
                     .keyring()
@@ -261,13 +261,13 @@ class CertificateTest {
     void renewalIsDueInTheSecondHalfOfTheLife() {
         ClusterId cluster = ClusterId.of(1);
         Instant now = Instant.parse("2026-01-01T00:00:00Z");
-        CertificateAuthority authority = CertificateAuthority.create(cluster, Keys.generateP256(), now);
-        KeyPair pair = Keys.generateP256();
+        CertificateAuthority authority = CertificateAuthority.create(cluster, KeyPairs.generateP256(), now);
+        KeyPair pair = KeyPairs.generateP256();
         Set<Instant> dues = new HashSet<>();
         for (int i = 0; i < 20; i++) {
             X509Certificate certificate =
                     authority.issueNode(pair.getPublic(), new NodeIdentity(cluster, Role.PEER, NodeId.of(i)), now);
-            Instant due = Renewal.dueAt(certificate);
+            Instant due = CertificateRenewalPolicy.dueAt(certificate);
             assertTrue(!due.isBefore(now.plus(LIFE.dividedBy(2))), due.toString());
             assertTrue(!due.isAfter(now.plus(LIFE.multipliedBy(2).dividedBy(3))), due.toString());
             dues.add(due);

@@ -8,9 +8,9 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.PassphraseLock;
+import io.wgfabric.core.crypto.PassphraseCipher;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.charset.StandardCharsets;
@@ -96,7 +96,7 @@ class FreshInstallTest {
                     "wgfop." + id + ".",
                     "wgfop." + id + "." + nothing,
                     OperatorCredential.generate().reveal())) {
-                Client client = new Client(manager.port(), Tls.context(manager.trust()), guess);
+                Client client = new Client(manager.port(), TlsContexts.context(manager.trust()), guess);
                 for (String path : List.of("/v1/nodes", "/v1/tokens", "/v1/audit", "/v1/backup", "/v1/status")) {
                     assertEquals(401, client.ask("GET", path).status(), "'" + guess + "' at " + path);
                 }
@@ -109,14 +109,14 @@ class FreshInstallTest {
     void noNonceIsUsedTwice() throws Exception {
         byte[] secret = new byte[32];
         Sealer sealer = new Sealer(Sealer.generateKey());
-        PassphraseLock lock = PassphraseLock.create("correct horse".getBytes(StandardCharsets.UTF_8));
+        PassphraseCipher lock = PassphraseCipher.create("correct horse".getBytes(StandardCharsets.UTF_8));
         Set<String> nonces = new HashSet<>();
         int count = 0;
         for (; count < 2_000; count++) {
             nonces.add(nonce(sealer.seal("same", secret)));
         }
         for (int i = 0; i < 200; i++, count++) {
-            nonces.add(Bytes.of(lock.lock(secret).nonce()).hex());
+            nonces.add(Bytes.of(lock.encrypt(secret).nonce()).hex());
         }
         try (LoneManager manager = LoneManager.start()) {
             for (Bytes sealed : manager.core.fabric().view().sealedSecrets().values()) {

@@ -13,10 +13,10 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -52,7 +52,7 @@ class JoinTest {
     }
 
     private static JoinRequest request(String token, Role role) {
-        return LoneManager.request(token, role, null, Keys.generateP256());
+        return LoneManager.request(token, role, null, KeyPairs.generateP256());
     }
 
     @Test
@@ -60,8 +60,8 @@ class JoinTest {
         LoneManager.Joined peer = manager.join("peer-1");
         JoinAnswer answer = peer.answer();
 
-        FabricTrust anyNode = new FabricTrust(
-                () -> Authorities.of(answer.authorities()), answer.cluster(), id -> true, manager.clock);
+        ClusterTrustManager anyNode = new ClusterTrustManager(
+                () -> TrustBundle.of(answer.authorities()), answer.cluster(), id -> true, manager.clock);
         assertEquals(
                 peer.id(),
                 anyNode.verify(Certificates.decode(answer.certificate())).node());
@@ -86,7 +86,7 @@ class JoinTest {
         Reply token =
                 manager.operator().ask("POST", "/v1/tokens", Map.of("role", "peer", "ephemeral", true, "uses", 5));
         String text = token.json().path("token").asString();
-        Reply first = join(LoneManager.request(text, Role.PEER, "web-1", Keys.generateP256()));
+        Reply first = join(LoneManager.request(text, Role.PEER, "web-1", KeyPairs.generateP256()));
         assertEquals(200, first.status(), first::body);
 
         // Silence counts from when the manager first misses a node, which has to be before the clock moves.
@@ -98,7 +98,7 @@ class JoinTest {
 
         CompletableFuture<Reply> second = CompletableFuture.supplyAsync(() -> {
             try {
-                return join(LoneManager.request(text, Role.PEER, "web-1", Keys.generateP256()));
+                return join(LoneManager.request(text, Role.PEER, "web-1", KeyPairs.generateP256()));
             } catch (Exception e) {
                 throw new CompletionException(e);
             }
@@ -152,7 +152,7 @@ class JoinTest {
     @Test
     void refusalsOfOneTokenBeyondThoseThatAreNamedAreCountedAndRepeatsStillAnswered() throws Exception {
         TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         JoinRequest winner = LoneManager.request(token.text(), Role.PEER, null, pair);
         Reply admitted = join(winner);
         assertEquals(200, admitted.status());
@@ -269,7 +269,7 @@ class JoinTest {
     @Test
     void takenNameIsRefused() throws Exception {
         manager.join("twin");
-        KeyPair tls = Keys.generateP256();
+        KeyPair tls = KeyPairs.generateP256();
 
         assertRefused(
                 "name-taken",
@@ -280,8 +280,8 @@ class JoinTest {
     @Test
     void unknownFieldIsRefusedByName() throws Exception {
         String whole = Json.mapper()
-                .writeValueAsString(
-                        LoneManager.request(manager.token(Role.PEER, 1).text(), Role.PEER, "new", Keys.generateP256()));
+                .writeValueAsString(LoneManager.request(
+                        manager.token(Role.PEER, 1).text(), Role.PEER, "new", KeyPairs.generateP256()));
 
         Reply reply = manager.nobody().ask("POST", "/v1/join", "{\"surprise\":1," + whole.substring(1));
 

@@ -23,12 +23,12 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -117,7 +117,8 @@ final class LoneManager implements AutoCloseable {
                         endpoints(),
                         new ManagerServices("127.0.0.1:1", "127.0.0.1:2", Levels.NEWEST, null)));
         submit(fabric, new InternalCommand.RaiseLevel(Levels.NEWEST));
-        ClusterKeyring keyring = ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_LIFE);
+        ClusterKeyring keyring =
+                ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RefusalLedger refusals = new RefusalLedger();
         Presence presence = new Presence(clock);
@@ -138,14 +139,14 @@ final class LoneManager implements AutoCloseable {
                 new Drift(),
                 self,
                 clock);
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         X509Certificate authority = keyring.authority().certificate();
         X509Certificate certificate = keyring.authority()
                 .issueNode(pair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
-        ownTls = Tls.context(pair.getPrivate(), certificate, authority, trust());
+        ownTls = TlsContexts.context(pair.getPrivate(), certificate, authority, trust());
         rest = RestServer.start(
                 new RestService(core, stall, new SourceLimit(() -> 0, burst, Doorkeeper.PER_SECOND), limits.known()),
-                Tls.context(pair.getPrivate(), certificate, authority, new OpenTrust(authority)),
+                TlsContexts.context(pair.getPrivate(), certificate, authority, new OpenTrust(authority)),
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 limits);
     }
@@ -172,8 +173,8 @@ final class LoneManager implements AutoCloseable {
         return new LoneManager(AccessLevel.ADMIN, WatchHub.STALL, UNLIMITED, limits);
     }
 
-    FabricTrust trust() {
-        return new FabricTrust(
+    ClusterTrustManager trust() {
+        return new ClusterTrustManager(
                 core.keyring().authority().certificate(),
                 core.keyring().cluster(),
                 identity -> identity.role() == Role.MGMT,
@@ -181,8 +182,8 @@ final class LoneManager implements AutoCloseable {
     }
 
     /** Returns a trust that judges certificates by the time when this manager started, whatever its clock says now. */
-    FabricTrust anyAge() {
-        return new FabricTrust(
+    ClusterTrustManager anyAge() {
+        return new ClusterTrustManager(
                 core.keyring().authority().certificate(),
                 core.keyring().cluster(),
                 identity -> identity.role() == Role.MGMT,
@@ -195,11 +196,11 @@ final class LoneManager implements AutoCloseable {
 
     /** Returns a client without a credential. */
     Client nobody() {
-        return new Client(port(), Tls.context(trust()), null);
+        return new Client(port(), TlsContexts.context(trust()), null);
     }
 
     Client operator() {
-        return new Client(port(), Tls.context(trust()), operator.reveal());
+        return new Client(port(), TlsContexts.context(trust()), operator.reveal());
     }
 
     /** Returns the number of requests that met a fault of the manager itself, from its metrics. */
@@ -283,7 +284,7 @@ final class LoneManager implements AutoCloseable {
                 newKeys(),
                 endpoints(),
                 role == Role.MGMT ? new ManagerServices("127.0.0.1:7443", "127.0.0.1:7800", Levels.NEWEST, null) : null,
-                Certificates.request(tls));
+                Certificates.createCsr(tls));
     }
 
     /** Joins a peer over the wire. */
@@ -302,13 +303,13 @@ final class LoneManager implements AutoCloseable {
     }
 
     private Joined join(@Nullable String name, Role role, String token) throws IOException, InterruptedException {
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         Reply reply = nobody().ask("POST", "/v1/join", request(token, role, name, pair));
         if (reply.status() != 200) {
             throw new IOException(reply.body());
         }
         JoinAnswer answer = Json.mapper().readValue(reply.body(), JoinAnswer.class);
-        SSLContext tls = Tls.context(
+        SSLContext tls = TlsContexts.context(
                 pair.getPrivate(),
                 Certificates.decode(answer.certificate()),
                 Certificates.decode(answer.authorities().get(0).certificate()),
@@ -317,8 +318,8 @@ final class LoneManager implements AutoCloseable {
     }
 
     /** Returns a TLS context with the node's certificate and another trust. */
-    SSLContext reTrusted(Joined node, FabricTrust trust) {
-        return Tls.context(
+    SSLContext reTrusted(Joined node, ClusterTrustManager trust) {
+        return TlsContexts.context(
                 node.pair().getPrivate(),
                 Certificates.decode(node.answer().certificate()),
                 Certificates.decode(node.answer().authorities().get(0).certificate()),

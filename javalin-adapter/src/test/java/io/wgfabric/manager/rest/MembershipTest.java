@@ -9,8 +9,8 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinAnswer;
 import java.io.BufferedReader;
@@ -52,7 +52,7 @@ class MembershipTest {
     }
 
     private LoneManager.Joined join(String token, String name) throws Exception {
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         Reply reply = manager.nobody().ask("POST", "/v1/join", LoneManager.request(token, Role.PEER, name, pair));
         assertEquals(200, reply.status(), reply.body());
         JoinAnswer answer = Json.mapper().readValue(reply.body(), JoinAnswer.class);
@@ -60,7 +60,7 @@ class MembershipTest {
                 answer.node().id(),
                 name,
                 pair,
-                Tls.context(
+                TlsContexts.context(
                         pair.getPrivate(),
                         Certificates.decode(answer.certificate()),
                         Certificates.decode(answer.authorities().get(0).certificate()),
@@ -245,7 +245,7 @@ class MembershipTest {
     void tokenAdmitsFromItsFirstMomentOn() throws Exception {
         Instant first = Instant.now().plusSeconds(3600);
         JsonNode token = create(Map.of("role", "peer", "notBefore", first, "ttlSeconds", 600));
-        KeyPair pair = Keys.generateP256();
+        KeyPair pair = KeyPairs.generateP256();
         Object request = LoneManager.request(token.path("token").asString(), Role.PEER, "early", pair);
 
         Reply early = manager.nobody().ask("POST", "/v1/join", request);
@@ -258,7 +258,8 @@ class MembershipTest {
                 .ask(
                         "POST",
                         "/v1/join",
-                        LoneManager.request(token.path("token").asString(), Role.PEER, "late", Keys.generateP256()));
+                        LoneManager.request(
+                                token.path("token").asString(), Role.PEER, "late", KeyPairs.generateP256()));
         assertEquals("token-expired", late.slug());
         assertEquals(
                 "invalid",
@@ -294,7 +295,10 @@ class MembershipTest {
                 "token-malformed");
         for (Map.Entry<String, String> each : refused.entrySet()) {
             Reply reply = manager.nobody()
-                    .ask("POST", "/v1/join", LoneManager.request(each.getKey(), Role.PEER, null, Keys.generateP256()));
+                    .ask(
+                            "POST",
+                            "/v1/join",
+                            LoneManager.request(each.getKey(), Role.PEER, null, KeyPairs.generateP256()));
             assertEquals(each.getValue(), reply.slug(), reply.body());
             assertEquals(403, reply.status());
         }

@@ -20,9 +20,9 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.state.InternalCommand;
@@ -53,7 +53,8 @@ class NodeFaultsTest {
     }
 
     private static ObjectNode request(String token) {
-        return (ObjectNode) Json.mapper().valueToTree(LoneManager.request(token, Role.PEER, null, Keys.generateP256()));
+        return (ObjectNode)
+                Json.mapper().valueToTree(LoneManager.request(token, Role.PEER, null, KeyPairs.generateP256()));
     }
 
     private Reply join(ObjectNode request) throws Exception {
@@ -173,11 +174,11 @@ class NodeFaultsTest {
     void revocationHoldsForEveryCertificateOfTheNode() throws Exception {
         LoneManager.Joined peer = manager.join("peer");
         CertificateAuthority authority = manager.core.keyring().authority();
-        KeyPair renewed = Keys.generateP256();
+        KeyPair renewed = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(manager.core.keyring().cluster(), Role.PEER, peer.id());
         Client second = new Client(
                 manager.port(),
-                Tls.context(
+                TlsContexts.context(
                         renewed.getPrivate(),
                         authority.issueNode(renewed.getPublic(), identity, manager.clock.instant()),
                         authority.certificate(),

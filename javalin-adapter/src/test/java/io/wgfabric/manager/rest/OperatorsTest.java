@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
@@ -20,7 +20,7 @@ class OperatorsTest {
     }
 
     private static Client client(LoneManager manager, OperatorCredential credential) {
-        return new Client(manager.port(), Tls.context(manager.trust()), credential.reveal());
+        return new Client(manager.port(), TlsContexts.context(manager.trust()), credential.reveal());
     }
 
     @Test
@@ -52,7 +52,7 @@ class OperatorsTest {
             String other = OperatorCredential.generate().reveal();
             String forged = own.substring(0, own.lastIndexOf('.')) + other.substring(other.lastIndexOf('.'));
 
-            Client forger = new Client(manager.port(), Tls.context(manager.trust()), forged);
+            Client forger = new Client(manager.port(), TlsContexts.context(manager.trust()), forged);
             assertEquals(401, forger.ask("GET", "/v1/tokens").status());
         }
     }

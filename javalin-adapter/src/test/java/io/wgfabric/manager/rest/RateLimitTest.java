@@ -12,10 +12,10 @@ import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RefusalLedger;
 import io.wgfabric.core.manager.SourceLimit;
 import java.security.KeyPair;
@@ -54,7 +54,7 @@ class RateLimitTest {
                 neighbour.ask("GET", "/v1/nodes");
             }
             assertEquals(429, neighbour.ask("GET", "/v1/nodes").status());
-            KeyPair pair = Keys.generateP256();
+            KeyPair pair = KeyPairs.generateP256();
 
             assertEquals(
                     429,
@@ -104,13 +104,13 @@ class RateLimitTest {
     @Test
     void operatorChangesOnlySoMuch_andAnAdminWhatHeLikes() {
         ClusterId cluster = ClusterId.of(1);
-        CertificateAuthority authority = CertificateAuthority.create(cluster, Keys.generateP256(), Instant.now());
-        Authorities believed = Authorities.of(authority.certificate());
+        CertificateAuthority authority = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
+        TrustBundle believed = TrustBundle.of(authority.certificate());
         InstantSource clock = InstantSource.system();
         try (EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")))) {
             Doorkeeper door = new Doorkeeper(
                     embedded.fabric(),
-                    new FabricTrust(() -> believed, cluster, identity -> true, clock),
+                    new ClusterTrustManager(() -> believed, cluster, identity -> true, clock),
                     new RefusalLedger(),
                     new SourceLimit(() -> 0, 1, 1),
                     new Sessions(clock),
@@ -136,7 +136,7 @@ class RateLimitTest {
         try (LoneManager manager = LoneManager.start(3)) {
             String token = manager.token(Role.PEER, 0).text();
             Client nobody = manager.nobody();
-            KeyPair pair = Keys.generateP256();
+            KeyPair pair = KeyPairs.generateP256();
             for (int i = 0; i < 10; i++) {
                 assertEquals(
                         200,

@@ -17,7 +17,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Devices.NewGateways;
 import java.io.IOException;
@@ -73,7 +73,7 @@ final class Requests {
 
     /** Returns a new body for a route, or null if it takes none. */
     static @Nullable String body(String route, LoneManager manager) {
-        return body(route, manager, Keys.generateP256());
+        return body(route, manager, KeyPairs.generateP256());
     }
 
     /** @param identity the key of the asker's certificate */
@@ -132,7 +132,8 @@ final class Requests {
     }
 
     private static String certificateRequest(KeyPair identity) {
-        return Base64.getEncoder().encodeToString(Certificates.request(identity).toArray());
+        return Base64.getEncoder()
+                .encodeToString(Certificates.createCsr(identity).toArray());
     }
 
     private static Prefix network() {

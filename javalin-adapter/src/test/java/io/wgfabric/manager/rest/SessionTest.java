@@ -10,7 +10,7 @@ import io.wgfabric.api.Operator;
 import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.net.URI;
@@ -43,7 +43,9 @@ class SessionTest {
     @BeforeEach
     void start() {
         manager = LoneManager.start();
-        http = HttpClient.newBuilder().sslContext(Tls.context(manager.anyAge())).build();
+        http = HttpClient.newBuilder()
+                .sslContext(TlsContexts.context(manager.anyAge()))
+                .build();
     }
 
     @AfterEach
@@ -283,7 +285,7 @@ class SessionTest {
     void inventedSessionsAreLimitedBySource() throws Exception {
         try (LoneManager limited = LoneManager.start(3)) {
             HttpClient client = HttpClient.newBuilder()
-                    .sslContext(Tls.context(limited.trust()))
+                    .sslContext(TlsContexts.context(limited.trust()))
                     .build();
             HttpRequest request = HttpRequest.newBuilder(
                             URI.create("https://127.0.0.1:" + limited.port() + "/v1/nodes"))

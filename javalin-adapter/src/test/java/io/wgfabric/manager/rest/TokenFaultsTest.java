@@ -15,7 +15,7 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -55,7 +55,7 @@ class TokenFaultsTest {
     }
 
     private static JoinRequest request(String token) {
-        return LoneManager.request(token, Role.PEER, null, Keys.generateP256());
+        return LoneManager.request(token, Role.PEER, null, KeyPairs.generateP256());
     }
 
     private Reply join(JoinRequest request) throws Exception {
@@ -112,7 +112,7 @@ class TokenFaultsTest {
                 .toCompletableFuture()
                 .join();
         manager.join("taken");
-        Reply refused = join(LoneManager.request(token.text(), Role.PEER, "taken", Keys.generateP256()));
+        Reply refused = join(LoneManager.request(token.text(), Role.PEER, "taken", KeyPairs.generateP256()));
         assertEquals("name-taken", refused.slug());
         assertEquals(0, now(token).used());
 
@@ -134,11 +134,14 @@ class TokenFaultsTest {
         String others = claims.replaceFirst("\"jti\":\"[^\"]*\"", "\"jti\":\"" + TokenId.of(77) + "\"");
         byte[] published = view().publicKey("token-key").orElseThrow().toArray();
         Map<String, String> forged = new LinkedHashMap<>();
-        forged.put("another key", signed(claims, "EdDSA", Keys.generateEd25519().getPrivate(), TYPE));
+        forged.put(
+                "another key",
+                signed(claims, "EdDSA", KeyPairs.generateEd25519().getPrivate(), TYPE));
         forged.put("no algorithm", encoded("{\"alg\":\"none\",\"typ\":\"" + TYPE + "\"}") + "." + parts[1] + ".");
         forged.put("HMAC with the public key as its secret", signed(claims, "HS256", new HmacKey(published), TYPE));
         forged.put(
-                "another algorithm", signed(claims, "ES256", Keys.generateP256().getPrivate(), TYPE));
+                "another algorithm",
+                signed(claims, "ES256", KeyPairs.generateP256().getPrivate(), TYPE));
         forged.put("other claims under this signature", parts[0] + "." + encoded(others) + "." + parts[2]);
         forged.put("no signature", parts[0] + "." + parts[1] + ".");
         forged.put("two parts", parts[0] + "." + parts[1]);
@@ -181,8 +184,8 @@ class TokenFaultsTest {
                         manager.join("m2", Role.MGMT).answer().sealingKey())
                 .toArray();
         byte[] opened = new Sealer(sealingKey)
-                .open("token-key", view().sealedSecret("token-key").orElseThrow());
-        return Keys.decodePrivate("Ed25519", opened);
+                .unseal("token-key", view().sealedSecret("token-key").orElseThrow());
+        return KeyPairs.decodePrivate("Ed25519", opened);
     }
 
     private static String signed(String claims, String algorithm, Key key, @Nullable String type) throws JoseException {

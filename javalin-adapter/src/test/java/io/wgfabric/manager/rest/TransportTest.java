@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.http.HttpClient.Version;
 import java.util.Map;
@@ -140,7 +140,7 @@ class TransportTest {
     @Test
     void unknownAuthorityOfTheServerIsTheClientsToRefuse() throws IOException {
         try (LoneManager other = LoneManager.start()) {
-            Client client = new Client(manager.port(), Tls.context(other.trust()), null);
+            Client client = new Client(manager.port(), TlsContexts.context(other.trust()), null);
 
             assertThrows(SSLHandshakeException.class, () -> client.ask("GET", "/healthz"));
         }

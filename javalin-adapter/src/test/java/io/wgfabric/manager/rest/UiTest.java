@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,7 +36,9 @@ class UiTest {
     @BeforeAll
     static void start() {
         manager = LoneManager.start();
-        http = HttpClient.newBuilder().sslContext(Tls.context(manager.trust())).build();
+        http = HttpClient.newBuilder()
+                .sslContext(TlsContexts.context(manager.trust()))
+                .build();
     }
 
     @AfterAll

@@ -18,8 +18,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.Heartbeat;
 import java.io.IOException;
@@ -78,10 +78,10 @@ class AuthorityRotationTest {
     private static void awaitTurned(FabricServer server, Path data, int oldest) {
         NodeStore node = new NodeStore(DataFolder.nodeFolder(data));
         await().atMost(PATIENCE).until(() -> {
-            Authorities believed = node.authorities();
+            TrustBundle believed = node.authorities();
             return keys(server).used() == 2
                     && keys(server).oldest() == oldest
-                    && believed.told().size() == 3 - oldest
+                    && believed.entries().size() == 3 - oldest
                     && believed.generationOf(node.certificate()) == 2;
         });
     }
@@ -186,7 +186,7 @@ class AuthorityRotationTest {
             TestPeer fresh = TestPeer.join(root.resolve("new"), TestCluster.token(managers.get(2), Role.PEER, 1));
             fresh.admit(fresh.offered());
             X509Certificate old = lost.store().certificate();
-            Authorities both = there.store().authorities();
+            TrustBundle both = there.store().authorities();
             for (FabricServer manager : managers) {
                 assertFalse(lost.offered(api(manager)).isEmpty());
                 assertTrue(stolen.opens(manager, both) && stolen.replicates(manager, both));
@@ -210,10 +210,10 @@ class AuthorityRotationTest {
                 for (FabricServer manager : managers) {
                     peer.admit(peer.offered(api(manager)));
                 }
-                assertEquals(1, peer.store().authorities().told().size());
+                assertEquals(1, peer.store().authorities().entries().size());
                 peer.restarted().admit(peer.offered());
             }
-            Authorities one = there.store().authorities();
+            TrustBundle one = there.store().authorities();
             for (FabricServer manager : managers) {
                 assertFalse(stolen.opens(manager, one) || stolen.replicates(manager, one));
                 assertFalse(stolen.opens(manager, lost.store().tlsKey(), old, one));
@@ -272,7 +272,7 @@ class AuthorityRotationTest {
             cluster.run("m3");
             for (TestPeer peer : List.of(away, there)) {
                 assertEquals(3, peer.admit(peer.offered()).epoch());
-                assertEquals(1, peer.store().authorities().told().size());
+                assertEquals(1, peer.store().authorities().entries().size());
             }
         }
     }
@@ -297,7 +297,7 @@ class AuthorityRotationTest {
             retire();
             awaitTurned(List.of(alone), 2);
             assertEquals(2, peer.admit(peer.offered()).epoch());
-            assertEquals(1, peer.store().authorities().told().size());
+            assertEquals(1, peer.store().authorities().entries().size());
         }
     }
 
@@ -334,7 +334,7 @@ class AuthorityRotationTest {
             awaitTurned(managers, 2);
             managers = restartAll(cluster, managers);
             peer.admit(peer.offered());
-            assertEquals(1, peer.store().authorities().told().size());
+            assertEquals(1, peer.store().authorities().entries().size());
             TestPeer last = TestPeer.join(root.resolve("p2"), TestCluster.token(managers.get(1), Role.PEER, 1));
             assertEquals(4, last.admit(last.offered()).members().size());
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,7 @@ public final class Canaries {
     void plantPrivateKey(String name, byte[] pkcs8) {
         byte[] number = pkcs8.length == ED25519_PKCS8
                 ? pkcs8
-                : ((ECPrivateKey) Keys.decodePrivate("EC", pkcs8)).getS().toByteArray();
+                : ((ECPrivateKey) KeyPairs.decodePrivate("EC", pkcs8)).getS().toByteArray();
         plant(name, number.length > 32 ? Arrays.copyOfRange(number, number.length - 32, number.length) : number);
     }
 

@@ -19,10 +19,10 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
@@ -199,7 +199,7 @@ class CanaryTest {
                 OperatorFile.read(DataFolder.operatorFile(cluster.data("m1"))).credential());
         Sealer sealer = new Sealer(sealingKey);
         server.fabric().view().sealedSecrets().forEach((name, ciphertext) -> {
-            byte[] secret = sealer.open(name, ciphertext);
+            byte[] secret = sealer.unseal(name, ciphertext);
             canaries.plantSecret(name, secret);
             assertEquals(Set.of(name), canaries.in(secret), "can be found, in PKCS #8 too");
             assertEquals(Set.of(name), canaries.in(Base64.getEncoder().encodeToString(secret)));
@@ -306,7 +306,7 @@ class CanaryTest {
                 .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
                 .build();
         HttpResponse<byte[]> response = HttpClient.newBuilder()
-                .sslContext(Tls.context(trust(server)))
+                .sslContext(TlsContexts.context(trust(server)))
                 .build()
                 .send(request, BodyHandlers.ofByteArray());
         ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -322,19 +322,19 @@ class CanaryTest {
     /** Returns the error that a refused node shows its operator. */
     private static byte[] refusal(FabricServer server, String token) {
         ControlClient client = new ControlClient(
-                Tls.context(trust(server)),
+                TlsContexts.context(trust(server)),
                 List.of("127.0.0.1:" + server.settings().port()),
                 null);
         ControlException refused = assertThrows(
                 ControlException.class,
-                () -> client.call("POST", "/v1/join", request(token, Keys.generateP256()), JoinAnswer.class));
+                () -> client.call("POST", "/v1/join", request(token, KeyPairs.generateP256()), JoinAnswer.class));
         assertEquals("token-malformed", refused.slug());
         return trace(refused);
     }
 
-    private static FabricTrust trust(FabricServer server) {
+    private static ClusterTrustManager trust(FabricServer server) {
         Cluster cluster = server.fabric().view().cluster().orElseThrow();
-        return new FabricTrust(
+        return new ClusterTrustManager(
                 Certificates.decode(cluster.caCertificate()),
                 cluster.id(),
                 identity -> identity.role() == Role.MGMT,
@@ -434,6 +434,6 @@ class CanaryTest {
                         PrivateKey.generate(new SecureRandom()).publicKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                 null,
-                Certificates.request(pair));
+                Certificates.createCsr(pair));
     }
 }

@@ -14,9 +14,9 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
@@ -60,7 +60,7 @@ class NativeCryptoTest {
         Provider fast = Security.getProviders()[0];
         Provider own = Security.getProvider("SunEC");
         for (String algorithm : Set.of("SHA256withECDSA", "Ed25519")) {
-            KeyPair pair = algorithm.equals("Ed25519") ? Keys.generateEd25519() : Keys.generateP256();
+            KeyPair pair = algorithm.equals("Ed25519") ? KeyPairs.generateEd25519() : KeyPairs.generateP256();
             assertEquals(fast, Signature.getInstance(algorithm, fast.getName()).getProvider());
             assertTrue(verify(algorithm, own, pair, sign(algorithm, fast, pair)));
             assertTrue(verify(algorithm, fast, pair, sign(algorithm, own, pair)));
@@ -70,11 +70,11 @@ class NativeCryptoTest {
     @Test
     void aConfigurationOfThousandsIsSignedAndVerified() {
         Instant now = Instant.now();
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, Keys.generateP256(), now);
-        KeyPair pair = Keys.generateEd25519();
+        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+        KeyPair pair = KeyPairs.generateEd25519();
         NetmapSigner signer = new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(CLUSTER, 1, pair.getPublic(), now),
+                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), now),
                 authority.certificate());
         Netmap netmap = new Netmap(
                 CLUSTER,
@@ -88,7 +88,7 @@ class NativeCryptoTest {
 
         assertTrue(signed.length() > 1 << 20, signed.length() + " characters");
         NetmapVerifier verifier =
-                new NetmapVerifier(CLUSTER, () -> Authorities.of(authority.certificate()), InstantSource.system());
+                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), InstantSource.system());
         assertEquals(netmap, verifier.verify(signed));
 
         Netmap first = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());

@@ -6,14 +6,14 @@ import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
@@ -37,7 +37,7 @@ final class OldAuthority {
     private final ClusterId cluster;
     private final CertificateAuthority authority;
     private final NodeId pretended;
-    private final KeyPair key = Keys.generateP256();
+    private final KeyPair key = KeyPairs.generateP256();
 
     private OldAuthority(ClusterId cluster, CertificateAuthority authority, NodeId pretended) {
         this.cluster = cluster;
@@ -54,15 +54,17 @@ final class OldAuthority {
                 keyring.cluster(), keyring.authority(), server.self().id());
     }
 
-    private SSLContext tls(Authorities believed) {
+    private SSLContext tls(TrustBundle believed) {
         X509Certificate forged =
                 authority.issueNode(key.getPublic(), new NodeIdentity(cluster, Role.MGMT, pretended), Instant.now());
         return tls(key.getPrivate(), forged, believed);
     }
 
-    private SSLContext tls(PrivateKey own, X509Certificate certificate, Authorities believed) {
-        FabricTrust trust = new FabricTrust(() -> believed, cluster, any -> true, InstantSource.system());
-        return Tls.context(new ShownCertificate(own, certificate, Authorities.of(authority.certificate())), trust);
+    private SSLContext tls(PrivateKey own, X509Certificate certificate, TrustBundle believed) {
+        ClusterTrustManager trust =
+                new ClusterTrustManager(() -> believed, cluster, any -> true, InstantSource.system());
+        return TlsContexts.context(
+                new ReloadableKeyManager(own, certificate, TrustBundle.of(authority.certificate())), trust);
     }
 
     private static boolean opens(SSLContext tls, FabricServer server) {
@@ -79,17 +81,17 @@ final class OldAuthority {
     }
 
     /** Returns whether a manager tells the thief what it tells members. */
-    boolean opens(FabricServer server, Authorities believed) {
+    boolean opens(FabricServer server, TrustBundle believed) {
         return opens(tls(believed), server);
     }
 
     /** Returns whether a manager tells that to the owner of this genuine old certificate. */
-    boolean opens(FabricServer server, PrivateKey own, X509Certificate certificate, Authorities believed) {
+    boolean opens(FabricServer server, PrivateKey own, X509Certificate certificate, TrustBundle believed) {
         return opens(tls(own, certificate, believed), server);
     }
 
     /** Returns whether a manager accepts the thief at its replication port. */
-    boolean replicates(FabricServer server, Authorities believed) throws IOException {
+    boolean replicates(FabricServer server, TrustBundle believed) throws IOException {
         try (Socket socket = tls(believed)
                 .getSocketFactory()
                 .createSocket(
@@ -104,8 +106,8 @@ final class OldAuthority {
 
     /** Returns a configuration that the thief signs, with a higher revision than any real one. */
     String netmap(Netmap like) {
-        KeyPair signing = Keys.generateEd25519();
-        X509Certificate signer = authority.issueConfigSigner(
+        KeyPair signing = KeyPairs.generateEd25519();
+        X509Certificate signer = authority.issueNetmapSigner(
                 cluster, Math.max(1, like.signersFrom()), signing.getPublic(), Instant.now());
         return new NetmapSigner(signing.getPrivate(), signer, authority.certificate())
                 .sign(new Netmap(

@@ -141,7 +141,7 @@ class RenewalTest {
     void managersWhoseCertificatesHaveAllExpiredComeBack() throws Exception {
         InstantSource later = () -> InstantSource.system()
                 .instant()
-                .plus(CertificateAuthority.NODE_LIFE)
+                .plus(CertificateAuthority.NODE_CERT_LIFETIME)
                 .plus(Duration.ofHours(1));
         Environment now = TestCluster.environment();
         Environment then = new Environment(RestServer.FRONT, now.replication(), now.mesh(), later, now.progress());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import java.io.IOException;
@@ -75,7 +75,7 @@ class SecretsOnDiskTest {
         server.fabric()
                 .view()
                 .sealedSecrets()
-                .forEach((name, ciphertext) -> secrets.plantSecret(name, sealer.open(name, ciphertext)));
+                .forEach((name, ciphertext) -> secrets.plantSecret(name, sealer.unseal(name, ciphertext)));
         assertTrue(secrets.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
         OperatorFile operator = OperatorFile.read(DataFolder.operatorFile(cluster.data("m1")));
         secrets.plantCredential("operator", operator.credential());
@@ -91,7 +91,7 @@ class SecretsOnDiskTest {
     /** This shows that a search which finds nothing means something. */
     @Test
     void searchFindsEveryForm() {
-        byte[] secret = Keys.generateEd25519().getPrivate().getEncoded();
+        byte[] secret = KeyPairs.generateEd25519().getPrivate().getEncoded();
         secrets.plantPrivateKey("secret", secret);
         for (byte[] hidden : List.of(
                 secret,

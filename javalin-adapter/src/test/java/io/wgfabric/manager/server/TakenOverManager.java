@@ -5,9 +5,9 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -70,9 +70,10 @@ final class TakenOverManager implements AutoCloseable {
     }
 
     private static SSLContext tls(NodeStore node) throws IOException {
-        FabricTrust managers = new FabricTrust(
+        ClusterTrustManager managers = new ClusterTrustManager(
                 node::believed, node.identity().cluster(), who -> who.role() == Role.MGMT, InstantSource.system());
-        return Tls.context(new ShownCertificate(node.tlsKey(), node.certificate(), node.authorities()), managers);
+        return TlsContexts.context(
+                new ReloadableKeyManager(node.tlsKey(), node.certificate(), node.authorities()), managers);
     }
 
     /** Passes on the requests of this node from now on; until then it asks as the manager itself. */

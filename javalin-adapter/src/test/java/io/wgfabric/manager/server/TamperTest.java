@@ -26,7 +26,7 @@ import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.SignedDelta;
@@ -185,7 +185,7 @@ class TamperTest {
 
     private PublicKey addPeer() {
         NodeKeys keys = new NodeKeys(key(), key());
-        JoinToken token = JoinToken.peek(TestCluster.token(server, Role.PEER, 1));
+        JoinToken token = JoinToken.parseUnverified(TestCluster.token(server, Role.PEER, 1));
         server.fabric()
                 .submit(
                         Actor.system("test"),
@@ -260,11 +260,11 @@ class TamperTest {
     @Test
     void forgedDeltasAreRefused() {
         ClusterId cluster = agent.identity().cluster();
-        CertificateAuthority own = CertificateAuthority.create(cluster, Keys.generateP256(), Instant.now());
-        KeyPair pair = Keys.generateEd25519();
+        CertificateAuthority own = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
+        KeyPair pair = KeyPairs.generateEd25519();
         NetmapSigner forger = new NetmapSigner(
                 pair.getPrivate(),
-                own.issueConfigSigner(cluster, 1, pair.getPublic(), Instant.now()),
+                own.issueNetmapSigner(cluster, 1, pair.getPublic(), Instant.now()),
                 own.certificate());
         survives(
                 "forged",

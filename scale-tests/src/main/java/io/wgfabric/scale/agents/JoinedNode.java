@@ -10,15 +10,15 @@ import io.wgfabric.api.NodeKeys;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.FabricTrust;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.ShownCertificate;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -69,10 +69,10 @@ public record JoinedNode(
      */
     public static JoinedNode join(
             String name, String tokenText, List<String> managers, NodeEndpoints endpoints, boolean verifies) {
-        JoinToken token = JoinToken.peek(tokenText);
-        PinTrust pin = new PinTrust(token.cluster(), token.pin(), CLOCK);
-        ControlClient client = new ControlClient(Tls.context(pin), managers, null);
-        KeyPair keys = Keys.generateP256();
+        JoinToken token = JoinToken.parseUnverified(tokenText);
+        PinnedTrustManager pin = new PinnedTrustManager(token.cluster(), token.pin(), CLOCK);
+        ControlClient client = new ControlClient(TlsContexts.context(pin), managers, null);
+        KeyPair keys = KeyPairs.generateP256();
         RequestId request = new RequestId(UUID.randomUUID().toString());
         JoinAnswer answer = insist(
                 client,
@@ -84,21 +84,21 @@ public record JoinedNode(
                         new NodeKeys(publicKey(), publicKey()),
                         endpoints,
                         null,
-                        Certificates.request(keys)));
-        X509Certificate authority = pin.authority();
+                        Certificates.createCsr(keys)));
+        X509Certificate authority = pin.pinnedCa();
         SignedNetmap netmap = answer.signed();
         if (authority == null || netmap == null) {
             throw new CryptoException("a join was answered without a configuration");
         }
-        Authorities authorities = Authorities.of(authority).follow(answer.authorities(), CLOCK.instant());
-        FabricTrust trust =
-                new FabricTrust(() -> authorities, token.cluster(), node -> node.role() == Role.MGMT, CLOCK);
-        ShownCertificate shown =
-                new ShownCertificate(keys.getPrivate(), Certificates.decode(answer.certificate()), authorities);
+        TrustBundle authorities = TrustBundle.of(authority).update(answer.authorities(), CLOCK.instant());
+        ClusterTrustManager trust =
+                new ClusterTrustManager(() -> authorities, token.cluster(), node -> node.role() == Role.MGMT, CLOCK);
+        ReloadableKeyManager shown =
+                new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(answer.certificate()), authorities);
         NetmapVerifier verifier = new NetmapVerifier(token.cluster(), () -> authorities, CLOCK);
         return new JoinedNode(
                 answer.node(),
-                Tls.context(shown, trust),
+                TlsContexts.context(shown, trust),
                 verifier,
                 Told.of(netmap),
                 verifies ? verifier.verify(netmap, 1) : null);

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -41,7 +41,7 @@ final class Authority {
     private static final X500Name NAME = new X500Name("CN=benchmark");
 
     private final Path folder;
-    private final KeyPair keys = Keys.generateP256();
+    private final KeyPair keys = KeyPairs.generateP256();
     private final X509Certificate certificate;
     private int serial = 1;
 
@@ -78,7 +78,7 @@ final class Authority {
      * @param address the member's address: etcd refuses others with its certificate
      */
     void issue(String member, String address) throws IOException {
-        KeyPair own = Keys.generateP256();
+        KeyPair own = KeyPairs.generateP256();
         try (OutputStream out = Files.newOutputStream(store(folder, member))) {
             X509Certificate signed = certificate(new X500Name("CN=" + member), own, address);
             pem(certificateFile(member), "CERTIFICATE", signed.getEncoded());

@@ -9,9 +9,9 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import java.security.SecureRandom;
@@ -41,13 +41,13 @@ interface FailoverClient {
 
         Joining(String text) {
             this.text = text;
-            this.token = JoinToken.peek(text);
+            this.token = JoinToken.parseUnverified(text);
             this.client = client(token.managers());
         }
 
         private ControlClient client(List<String> managers) {
-            PinTrust trust = new PinTrust(token.cluster(), token.pin(), InstantSource.system());
-            return new ControlClient(Tls.context(trust), managers, null);
+            PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system());
+            return new ControlClient(TlsContexts.context(trust), managers, null);
         }
 
         @Override
@@ -70,7 +70,7 @@ interface FailoverClient {
                             PrivateKey.generate(random).publicKey()),
                     new NodeEndpoints(List.of(), 51820, 51821),
                     null,
-                    Certificates.request(Keys.generateP256()));
+                    Certificates.createCsr(KeyPairs.generateP256()));
             while (true) {
                 try {
                     client.call("POST", "/v1/join", request, JoinAnswer.class, id.text());

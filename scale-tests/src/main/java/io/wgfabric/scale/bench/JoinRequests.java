@@ -7,7 +7,7 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinRequest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class JoinRequests {
     JoinRequests(String token) {
         this.token = token;
         for (int i = 0; i < CERTIFICATION_REQUESTS; i++) {
-            certificationRequests.add(Certificates.request(Keys.generateP256()));
+            certificationRequests.add(Certificates.createCsr(KeyPairs.generateP256()));
         }
     }
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinRequest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -38,8 +38,8 @@ final class JoinStore implements Store {
     }
 
     private static SSLContext trust(String token) {
-        JoinToken peeked = JoinToken.peek(token);
-        return Tls.context(new PinTrust(peeked.cluster(), peeked.pin(), InstantSource.system()));
+        JoinToken peeked = JoinToken.parseUnverified(token);
+        return TlsContexts.context(new PinnedTrustManager(peeked.cluster(), peeked.pin(), InstantSource.system()));
     }
 
     /** Returns a store that joins over one HTTP/2 connection to a manager. */

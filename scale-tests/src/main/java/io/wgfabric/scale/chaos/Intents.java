@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.Asker.Answer;
 import io.wgfabric.scale.chaos.Asker.Request;
 import io.wgfabric.scale.chaos.Ledger.NodeFact;
@@ -26,9 +26,9 @@ final class Intents {
     private Intents() {}
 
     /** One key pair for all: what is tried here is not the strength of keys. */
-    private static final KeyPair TLS = Keys.generateP256();
+    private static final KeyPair TLS = KeyPairs.generateP256();
 
-    private static final Bytes CERTIFICATE_REQUEST = Certificates.request(TLS);
+    private static final Bytes CERTIFICATE_REQUEST = Certificates.createCsr(TLS);
 
     /** @param address a fixed address, or null */
     record CreateToken(String key, int uses, @Nullable String address) implements Intent {

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
-import io.wgfabric.core.crypto.Authorities;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -25,15 +25,15 @@ final class ToldTest {
     private static final ClusterId CLUSTER = ClusterId.of(7);
 
     private final CertificateAuthority authority =
-            CertificateAuthority.create(CLUSTER, Keys.generateP256(), Instant.now());
+            CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
     private final NetmapVerifier verifier =
-            new NetmapVerifier(CLUSTER, () -> Authorities.of(authority.certificate()), InstantSource.system());
+            new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), InstantSource.system());
 
     private NetmapSigner signer() {
-        KeyPair pair = Keys.generateEd25519();
+        KeyPair pair = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 pair.getPrivate(),
-                authority.issueConfigSigner(CLUSTER, 1, pair.getPublic(), Instant.now()),
+                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), Instant.now()),
                 authority.certificate());
     }
 

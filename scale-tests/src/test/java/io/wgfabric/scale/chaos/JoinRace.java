@@ -12,7 +12,7 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.Keys;
+import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import java.nio.charset.StandardCharsets;
@@ -69,7 +69,7 @@ final class JoinRace {
         List<JoinRequest> requests = new ArrayList<>();
         List<String> audited = new ArrayList<>();
         for (int i = 0; i < racers; i++) {
-            KeyPair pair = Keys.generateP256();
+            KeyPair pair = KeyPairs.generateP256();
             JoinRequest request = request(token, pair);
             requests.add(request);
             audited.add(audited(request, pair));
@@ -134,7 +134,7 @@ final class JoinRace {
                 new NodeKeys(newKey(), newKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                 null,
-                Certificates.request(pair));
+                Certificates.createCsr(pair));
     }
 
     private static PublicKey newKey() {

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.Keys;
-import io.wgfabric.core.crypto.PinTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -83,8 +83,9 @@ class SingleUseTokenTest {
         AtomicInteger killed = new AtomicInteger();
         JoinRace race = new JoinRace(
                 managers.managers().stream()
-                        .map(each ->
-                                client(each, JoinToken.peek(token.path("token").asString())))
+                        .map(each -> client(
+                                each,
+                                JoinToken.parseUnverified(token.path("token").asString())))
                         .toList(),
                 killAt,
                 () -> {
@@ -131,7 +132,7 @@ class SingleUseTokenTest {
     /** Returns the client of a node that wants to join at a manager. */
     private static ControlClient client(FabricNode manager, JoinToken token) {
         return new ControlClient(
-                Tls.context(new PinTrust(token.cluster(), token.pin(), InstantSource.system())),
+                TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
                 List.of(manager.api()),
                 null);
     }
@@ -165,10 +166,10 @@ class SingleUseTokenTest {
                 .filter(each -> each != dying)
                 .findFirst()
                 .orElseThrow();
-        ControlClient client = client(survivor, JoinToken.peek(token));
+        ControlClient client = client(survivor, JoinToken.parseUnverified(token));
         String forged = token.substring(0, token.length() - 20) + "A".repeat(20);
         for (int i = 0; i < FORGED; i++) {
-            JoinRequest request = JoinRace.request(forged, Keys.generateP256());
+            JoinRequest request = JoinRace.request(forged, KeyPairs.generateP256());
             ControlException refused = assertThrows(
                     ControlException.class, () -> client.call("POST", "/v1/join", request, JoinAnswer.class));
             assertEquals("token-malformed", refused.slug());

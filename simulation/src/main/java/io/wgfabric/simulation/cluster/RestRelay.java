@@ -3,8 +3,8 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.FabricTrust;
-import io.wgfabric.core.crypto.Tls;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.server.OperatorFile;
 import io.wgfabric.simulation.cluster.RestClient.Ask;
 import io.wgfabric.simulation.cluster.RestClient.End;
@@ -47,7 +47,7 @@ final class RestRelay {
     private RestRelay(OperatorFile operator, PrintStream out) {
         this.operator = operator;
         this.out = out;
-        tls = Tls.context(new FabricTrust(
+        tls = TlsContexts.context(new ClusterTrustManager(
                 Certificates.decode(operator.authority()),
                 operator.cluster(),
                 identity -> identity.role() == Role.MGMT,

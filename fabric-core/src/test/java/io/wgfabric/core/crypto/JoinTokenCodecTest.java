@@ -25,12 +25,12 @@ import org.jose4j.keys.HmacKey;
 import org.jose4j.lang.JoseException;
 import org.junit.jupiter.api.Test;
 
-class JoinTokensTest {
+class JoinTokenCodecTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final ClusterId CLUSTER = ClusterId.of(7);
 
-    private final KeyPair keys = Keys.generateEd25519();
-    private final JoinTokens tokens = new JoinTokens(CLUSTER, keys.getPrivate(), keys.getPublic());
+    private final KeyPair keys = KeyPairs.generateEd25519();
+    private final JoinTokenCodec tokens = new JoinTokenCodec(CLUSTER, keys.getPrivate(), keys.getPublic());
     private final JoinToken token = new JoinToken(
             CLUSTER,
             TokenId.of(3),
@@ -41,64 +41,64 @@ class JoinTokensTest {
             List.of("192.0.2.1:7443", "[2001:db8::1]:7443"),
             List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")));
 
-    private static Reason refusal(JoinTokens.Checked checked) {
-        return assertInstanceOf(JoinTokens.Checked.Refused.class, checked)
+    private static Reason rejectionReason(JoinTokenCodec.Verification verification) {
+        return assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, verification)
                 .rejection()
                 .reason();
     }
 
     @Test
-    void aTokenSaysWhatWasSigned() {
+    void roundTripsClaims() {
         String text = tokens.sign(token);
-        assertEquals(new JoinTokens.Checked.Genuine(token), tokens.verify(text));
-        assertEquals(token, JoinToken.peek(text));
+        assertEquals(new JoinTokenCodec.Verification.Valid(token), tokens.verify(text));
+        assertEquals(token, JoinToken.parseUnverified(text));
     }
 
     @Test
-    void aTokenThatWasGenuineIsKnownAgainAndAnAlteredOneIsNot() {
+    void cachesValidTokenButRejectsModifiedCopy() {
         String text = tokens.sign(token);
-        JoinTokens.Checked first = tokens.verify(text);
+        JoinTokenCodec.Verification first = tokens.verify(text);
         char last = text.charAt(text.length() - 3);
         String altered =
                 text.substring(0, text.length() - 3) + (last == 'A' ? 'B' : 'A') + text.substring(text.length() - 2);
 
         assertSame(first, tokens.verify(text));
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(altered)));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(altered)));
     }
 
     @Test
-    void aTokenOfAnotherClusterIsRefused() {
-        KeyPair other = Keys.generateEd25519();
-        JoinTokens foreign = new JoinTokens(ClusterId.of(8), other.getPrivate(), other.getPublic());
-        JoinToken theirs = new JoinToken(
+    void rejectsTokenOfOtherCluster() {
+        KeyPair otherKeys = KeyPairs.generateEd25519();
+        JoinTokenCodec foreign = new JoinTokenCodec(ClusterId.of(8), otherKeys.getPrivate(), otherKeys.getPublic());
+        JoinToken foreignToken = new JoinToken(
                 ClusterId.of(8), token.id(), token.role(), NOW, token.expires(), token.pin(), token.managers());
-        assertEquals(Reason.TOKEN_WRONG_CLUSTER, refusal(tokens.verify(foreign.sign(theirs))));
+        assertEquals(Reason.TOKEN_WRONG_CLUSTER, rejectionReason(tokens.verify(foreign.sign(foreignToken))));
     }
 
     @Test
-    void aTokenSignedByAnotherKeyIsRefused() {
-        KeyPair other = Keys.generateEd25519();
-        String forged = new JoinTokens(CLUSTER, other.getPrivate(), other.getPublic()).sign(token);
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(forged)));
+    void rejectsTokenSignedByOtherKey() {
+        KeyPair otherKeys = KeyPairs.generateEd25519();
+        String forged = new JoinTokenCodec(CLUSTER, otherKeys.getPrivate(), otherKeys.getPublic()).sign(token);
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(forged)));
     }
 
     @Test
-    void anUnsignedTokenIsRefused() {
+    void rejectsUnsignedToken() {
         String header = Base64.getUrlEncoder()
                 .withoutPadding()
                 .encodeToString("{\"alg\":\"none\",\"typ\":\"wgfabric-join+jwt\"}".getBytes(StandardCharsets.UTF_8));
         String payload = tokens.sign(token).split("\\.", -1)[1];
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(header + "." + payload + ".")));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(header + "." + payload + ".")));
     }
 
     @Test
-    void aTokenUnderAnotherAlgorithmIsRefused() throws JoseException {
+    void rejectsOtherAlgorithms() throws JoseException {
         JsonWebSignature hmac = jws(AlgorithmIdentifiers.HMAC_SHA256);
         hmac.setKey(new HmacKey(keys.getPublic().getEncoded()));
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(hmac.getCompactSerialization())));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(hmac.getCompactSerialization())));
         JsonWebSignature rsa = jws(AlgorithmIdentifiers.RSA_USING_SHA256);
         rsa.setKey(RsaJwkGenerator.generateJwk(2048).getPrivateKey());
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(rsa.getCompactSerialization())));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(rsa.getCompactSerialization())));
     }
 
     private JsonWebSignature jws(String algorithm) {
@@ -110,37 +110,37 @@ class JoinTokensTest {
     }
 
     @Test
-    void aTokenForAnotherAudienceOrTypeIsRefused() throws JoseException {
+    void rejectsWrongAudienceOrType() throws JoseException {
         JsonWebSignature wrongType = jws(AlgorithmIdentifiers.EDDSA);
         wrongType.setHeader("typ", "JWT");
         wrongType.setKey(keys.getPrivate());
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(wrongType.getCompactSerialization())));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(wrongType.getCompactSerialization())));
         JsonWebSignature wrongAudience = jws(AlgorithmIdentifiers.EDDSA);
         wrongAudience.setPayload(token.claims().toJson().replace("wgfabric-join", "elsewhere"));
         wrongAudience.setKey(keys.getPrivate());
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(wrongAudience.getCompactSerialization())));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(wrongAudience.getCompactSerialization())));
     }
 
     @Test
-    void noAlteredCharacterPasses() {
+    void rejectsAnyModifiedCharacter() {
         String text = tokens.sign(token);
         Random random = new Random(42);
         for (int i = 0; i < 200; i++) {
-            int at = i == 0 ? text.length() - 1 : random.nextInt(text.length());
-            char other = "ABCxyz019-_.".charAt(random.nextInt(12));
-            String altered = text.substring(0, at) + other + text.substring(at + 1);
+            int index = i == 0 ? text.length() - 1 : random.nextInt(text.length());
+            char replacement = "ABCxyz019-_.".charAt(random.nextInt(12));
+            String altered = text.substring(0, index) + replacement + text.substring(index + 1);
             if (!altered.equals(text)) {
-                assertInstanceOf(JoinTokens.Checked.Refused.class, tokens.verify(altered), "place " + at);
+                assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, tokens.verify(altered), "place " + index);
             }
         }
     }
 
     @Test
-    void garbageIsNoToken() {
-        assertThrows(CryptoException.class, () -> JoinToken.peek("hello"));
-        assertThrows(CryptoException.class, () -> JoinToken.peek(""));
-        assertThrows(CryptoException.class, () -> JoinToken.peek("a".repeat(JoinToken.MAX_LENGTH + 1)));
-        assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify("a.b.c")));
+    void rejectsGarbage() {
+        assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("hello"));
+        assertThrows(CryptoException.class, () -> JoinToken.parseUnverified(""));
+        assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("a".repeat(JoinToken.MAX_LENGTH + 1)));
+        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify("a.b.c")));
     }
 
     private String signed(String header, String payload) throws JoseException {
@@ -155,45 +155,45 @@ class JoinTokensTest {
         return jws.getCompactSerialization();
     }
 
-    /** The token is signed by the cluster's own key, so that nothing but the claim can be why it is refused. */
+    /** The tokens are signed with the cluster's key, so only the missing claim can cause the rejection. */
     @Test
-    void aTokenThatLacksAClaimIsRefused() throws JoseException {
-        String whole = token.claims().toJson();
+    void rejectsMissingClaim() throws JoseException {
+        String validClaims = token.claims().toJson();
         for (String claim : List.of("iss", "aud", "jti", "nbf", "exp", "role", "pin", "mgr")) {
             JwtClaims claims = token.claims();
             claims.unsetClaim(claim);
-            JoinTokens.Checked checked = tokens.verify(signed("", claims.toJson()));
-            assertEquals(Reason.TOKEN_MALFORMED, refusal(checked), claim);
+            JoinTokenCodec.Verification verification = tokens.verify(signed("", claims.toJson()));
+            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(verification), claim);
         }
-        assertInstanceOf(JoinTokens.Checked.Genuine.class, tokens.verify(signed("", whole)));
+        assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(signed("", validClaims)));
     }
 
     @Test
-    void aTokenWithAClaimTwiceOrOfAnotherKindIsRefused() throws JoseException {
-        String whole = token.claims().toJson();
+    void rejectsDuplicateOrMistypedClaim() throws JoseException {
+        String validClaims = token.claims().toJson();
         for (String payload : List.of(
-                whole.replaceFirst("\\{", "{\"role\":\"mgmt\","),
-                whole.replace("\"peer\"", "[\"peer\"]"),
-                whole.replace("\"peer\"", "\"king\""),
-                whole.replaceFirst("\"pin\":\"..", "\"pin\":\""),
-                whole + "x",
-                "[" + whole + "]",
+                validClaims.replaceFirst("\\{", "{\"role\":\"mgmt\","),
+                validClaims.replace("\"peer\"", "[\"peer\"]"),
+                validClaims.replace("\"peer\"", "\"king\""),
+                validClaims.replaceFirst("\"pin\":\"..", "\"pin\":\""),
+                validClaims + "x",
+                "[" + validClaims + "]",
                 "null")) {
-            assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(signed("", payload))), payload);
+            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(signed("", payload))), payload);
         }
     }
 
     @Test
-    void aHeaderThatMustBeUnderstoodIsRefused() throws JoseException {
+    void rejectsUnknownCriticalHeader() throws JoseException {
         assertEquals(
                 Reason.TOKEN_MALFORMED,
-                refusal(tokens.verify(signed("crit", token.claims().toJson()))));
+                rejectionReason(tokens.verify(signed("crit", token.claims().toJson()))));
     }
 
     @Test
-    void aTokenInAnotherFormIsRefused() {
+    void rejectsNonCanonicalEncoding() {
         String text = tokens.sign(token);
-        for (String other : List.of(
+        for (String variant : List.of(
                 text + ".",
                 "." + text,
                 text + "." + text,
@@ -202,13 +202,13 @@ class JoinTokensTest {
                 text + "\n",
                 text + "=",
                 "a".repeat(JoinToken.MAX_LENGTH + 1))) {
-            assertEquals(Reason.TOKEN_MALFORMED, refusal(tokens.verify(other)), other);
+            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(variant)), variant);
         }
     }
 
     @Test
-    void timeIsNotDecidedHere() {
-        JoinToken old = new JoinToken(
+    void leavesExpiryCheckToStateMachine() {
+        JoinToken expired = new JoinToken(
                 CLUSTER,
                 token.id(),
                 token.role(),
@@ -216,6 +216,6 @@ class JoinTokensTest {
                 Instant.EPOCH.plusSeconds(1),
                 token.pin(),
                 token.managers());
-        assertInstanceOf(JoinTokens.Checked.Genuine.class, tokens.verify(tokens.sign(old)));
+        assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(tokens.sign(expired)));
     }
 }

@@ -16,15 +16,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A secret that is wrapped for a manager or locked with a passphrase opens for nobody else, and what is written stays
- * readable.
+ * Tests that wrapped and passphrase-encrypted secrets decrypt only with the right key, and that stored ciphertexts
+ * remain readable.
  */
-class SealingCryptoTest {
+class SecretEncryptionTest {
     private static final byte[] SECRET = "a key of thirty-two bytes, as is".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] PASSPHRASE = "correct horse".getBytes(StandardCharsets.US_ASCII);
 
     @Test
-    void managerOpensWhatWasWrappedForIt() {
+    void managerUnwrapsItsOwnKey() {
         ManagerKey key = ManagerKey.generate();
         Bytes wrapped = ManagerKey.wrap(key.publicKey(), "for m1", SECRET);
 
@@ -34,7 +34,7 @@ class SealingCryptoTest {
     }
 
     @Test
-    void wrappedKeyOpensForNoOtherManagerAndNoOtherPurpose() {
+    void unwrapRejectsWrongManagerPurposeOrBytes() {
         ManagerKey key = ManagerKey.generate();
         Bytes wrapped = ManagerKey.wrap(key.publicKey(), "for m1", SECRET);
 
@@ -45,13 +45,13 @@ class SealingCryptoTest {
             byte[] altered = bytes.clone();
             altered[i] ^= 1;
             assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(altered)), "byte " + i);
-            byte[] cut = Arrays.copyOf(bytes, i);
-            assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(cut)), "length " + i);
+            byte[] truncated = Arrays.copyOf(bytes, i);
+            assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(truncated)), "length " + i);
         }
     }
 
     @Test
-    void nothingIsWrappedForWhatIsNoPointOfTheCurve() {
+    void rejectsInvalidP256Keys() {
         byte[] point = ManagerKey.generate().publicKey().toArray();
         point[64] ^= 1;
 
@@ -62,23 +62,24 @@ class SealingCryptoTest {
     }
 
     @Test
-    void passphraseOpensWhatItLocked() {
-        PassphraseLock lock = PassphraseLock.create(PASSPHRASE);
-        PassphraseLock.Locked locked = lock.lock(SECRET);
+    void decryptsOnlyWithCorrectPassphrase() {
+        PassphraseCipher cipher = PassphraseCipher.create(PASSPHRASE);
+        PassphraseCipher.EncryptedSecret encrypted = cipher.encrypt(SECRET);
 
-        assertArrayEquals(SECRET, lock.open(locked));
-        assertArrayEquals(SECRET, PassphraseLock.of(locked, PASSPHRASE).open(locked));
+        assertArrayEquals(SECRET, cipher.decrypt(encrypted));
+        assertArrayEquals(SECRET, PassphraseCipher.of(encrypted, PASSPHRASE).decrypt(encrypted));
         byte[] wrong = "correct house".getBytes(StandardCharsets.US_ASCII);
-        CryptoException refused = assertThrows(
-                CryptoException.class, () -> PassphraseLock.of(locked, wrong).open(locked));
-        assertEquals("the passphrase is wrong", refused.getMessage());
-        assertFalse(Arrays.equals(locked.nonce(), lock.lock(SECRET).nonce()));
+        CryptoException thrown = assertThrows(
+                CryptoException.class,
+                () -> PassphraseCipher.of(encrypted, wrong).decrypt(encrypted));
+        assertEquals("the passphrase is wrong", thrown.getMessage());
+        assertFalse(Arrays.equals(encrypted.nonce(), cipher.encrypt(SECRET).nonce()));
     }
 
     @Test
-    void passphraseHasALength() {
-        assertThrows(CryptoException.class, () -> PassphraseLock.create(new byte[7]));
-        assertThrows(CryptoException.class, () -> PassphraseLock.create(new byte[1025]));
+    void enforcesPassphraseLength() {
+        assertThrows(CryptoException.class, () -> PassphraseCipher.create(new byte[7]));
+        assertThrows(CryptoException.class, () -> PassphraseCipher.create(new byte[1025]));
     }
 
     @ParameterizedTest
@@ -93,24 +94,24 @@ class SealingCryptoTest {
         "65536,3,4,99",
         "-1,3,4,16"
     })
-    void fileThatAsksForTooMuchIsRefusedBeforeAnythingIsComputed(int memory, int passes, int lanes, int salt) {
-        PassphraseLock.Locked greedy =
-                new PassphraseLock.Locked(new byte[salt], memory, passes, lanes, new byte[12], new byte[48]);
+    void rejectsInvalidArgon2ParametersBeforeDerivingKey(int memory, int passes, int lanes, int salt) {
+        PassphraseCipher.EncryptedSecret invalid =
+                new PassphraseCipher.EncryptedSecret(new byte[salt], memory, passes, lanes, new byte[12], new byte[48]);
 
-        CryptoException refused = assertThrows(CryptoException.class, () -> PassphraseLock.of(greedy, PASSPHRASE));
-        assertTrue(String.valueOf(refused.getMessage()).contains("damaged"));
+        CryptoException thrown = assertThrows(CryptoException.class, () -> PassphraseCipher.of(invalid, PASSPHRASE));
+        assertTrue(String.valueOf(thrown.getMessage()).contains("damaged"));
     }
 
-    /** An earlier program has written these texts. */
+    /** An earlier version of the software produced these ciphertexts. */
     @Test
-    void whatWasSealedWrappedAndLockedOnceStaysReadable() {
+    void decryptsCiphertextsFromEarlierVersion() {
         byte[] seed = new byte[32];
         Arrays.fill(seed, (byte) 7);
-        assertArrayEquals(SECRET, new Sealer(seed).open("token-key", Bytes.parseHex(SEALED)));
+        assertArrayEquals(SECRET, new Sealer(seed).unseal("token-key", Bytes.parseHex(SEALED)));
         assertArrayEquals(SECRET, ManagerKey.of(seed).unwrap("for m1", Bytes.parseHex(WRAPPED)));
-        PassphraseLock.Locked locked = new PassphraseLock.Locked(
+        PassphraseCipher.EncryptedSecret encrypted = new PassphraseCipher.EncryptedSecret(
                 new byte[16], 256, 1, 2, new byte[12], HexFormat.of().parseHex(LOCKED));
-        assertArrayEquals(SECRET, PassphraseLock.of(locked, PASSPHRASE).open(locked));
+        assertArrayEquals(SECRET, PassphraseCipher.of(encrypted, PASSPHRASE).decrypt(encrypted));
     }
 
     private static final String SEALED =

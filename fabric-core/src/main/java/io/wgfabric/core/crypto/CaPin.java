@@ -5,15 +5,15 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
-/** The pin of the cluster's authority in a join token: SHA-256 over its public key (SubjectPublicKeyInfo). */
-public final class Pin {
-    private Pin() {}
+/** Computes the CA pin in a join token: the SHA-256 of the CA's public key (SubjectPublicKeyInfo). */
+public final class CaPin {
+    private CaPin() {}
 
-    public static Bytes of(X509Certificate authority) {
-        return Bytes.sha256(authority.getPublicKey().getEncoded());
+    public static Bytes of(X509Certificate ca) {
+        return Bytes.sha256(ca.getPublicKey().getEncoded());
     }
 
-    /** Finds the authority with this pin among those that a chain shows above its first certificate. */
+    /** Finds the CA certificate with this pin in a chain, skipping the leaf. */
     public static Optional<X509Certificate> find(Bytes pin, List<X509Certificate> chain) {
         return chain.stream()
                 .skip(1)

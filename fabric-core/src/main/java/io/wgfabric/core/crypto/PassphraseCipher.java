@@ -11,14 +11,15 @@ import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
 
 /**
- * Encrypts under a passphrase: Argon2id (RFC 9106) makes the key, AES-256-GCM encrypts, with the parameters as
- * associated data. It keeps the key, so that what changes is locked again without the passphrase. Thread-safe.
+ * Encrypts secrets with AES-256-GCM under a key derived from a passphrase by Argon2id (RFC 9106). The Argon2 parameters
+ * are the associated data. The derived key is retained, so that a changed secret can be encrypted without the
+ * passphrase. Thread-safe.
  */
-public final class PassphraseLock {
-    /** The shortest passphrase, in bytes. */
-    public static final int MIN_PASSPHRASE = 8;
-    /** The longest passphrase, in bytes. */
-    public static final int MAX_PASSPHRASE = 1024;
+public final class PassphraseCipher {
+    /** The minimum passphrase length, in bytes. */
+    public static final int MIN_PASSPHRASE_BYTES = 8;
+    /** The maximum passphrase length, in bytes. */
+    public static final int MAX_PASSPHRASE_BYTES = 1024;
 
     private static final int SALT_BYTES = 16;
     private static final int MAX_SALT_BYTES = 64;
@@ -27,28 +28,30 @@ public final class PassphraseLock {
     private static final int KEY_BYTES = 32;
 
     /**
-     * The parameters for a new key, by the second recommended choice of RFC 9106 section 4: 64 MiB, 3 passes, 4 lanes.
+     * Argon2 parameters for new keys: 64 MiB, 3 passes and 4 lanes, the second recommended option in RFC 9106 section
+     * 4.
      */
     private static final int MEMORY_KIB = 64 << 10;
 
     private static final int ITERATIONS = 3;
     private static final int PARALLELISM = 4;
 
-    /** The greatest values that a file may ask for: a damaged one must not take the machine down. */
+    /** Upper bounds on stored Argon2 parameters, so that a corrupt file cannot exhaust the host. */
     private static final int MAX_MEMORY_KIB = 1 << 20;
 
     private static final int MAX_ITERATIONS = 16;
     private static final int MAX_PARALLELISM = 16;
 
-    /** The stored form of a secret, all of it public but the ciphertext. */
+    /** An encrypted secret with the public parameters needed to decrypt it. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Locked(byte[] salt, int memoryKib, int iterations, int parallelism, byte[] nonce, byte[] ciphertext) {
-        /** @throws CryptoException if no program has written such values */
-        void check() {
+    public record EncryptedSecret(
+            byte[] salt, int memoryKib, int iterations, int parallelism, byte[] nonce, byte[] ciphertext) {
+        /** @throws CryptoException if a field is missing or out of range */
+        void validate() {
             if (salt == null || nonce == null || ciphertext == null) {
                 throw new CryptoException("the key file is damaged: a part of it is missing");
             }
-            boolean sound = salt.length >= SALT_BYTES
+            boolean valid = salt.length >= SALT_BYTES
                     && salt.length <= MAX_SALT_BYTES
                     && parallelism >= 1
                     && parallelism <= MAX_PARALLELISM
@@ -58,7 +61,7 @@ public final class PassphraseLock {
                     && iterations <= MAX_ITERATIONS
                     && nonce.length == NONCE_BYTES
                     && ciphertext.length >= TAG_BITS / 8;
-            if (!sound) {
+            if (!valid) {
                 throw new CryptoException("the key file asks for more than " + MAX_MEMORY_KIB / 1024 + " MiB or "
                         + MAX_ITERATIONS + " passes of Argon2id, or is damaged");
             }
@@ -71,7 +74,7 @@ public final class PassphraseLock {
     private final int iterations;
     private final int parallelism;
 
-    private PassphraseLock(byte[] passphrase, byte[] salt, int memoryKib, int iterations, int parallelism) {
+    private PassphraseCipher(byte[] passphrase, byte[] salt, int memoryKib, int iterations, int parallelism) {
         this.salt = salt;
         this.memoryKib = memoryKib;
         this.iterations = iterations;
@@ -91,55 +94,57 @@ public final class PassphraseLock {
     }
 
     /**
-     * Makes a lock with a salt of its own.
+     * Creates a cipher with a new random salt.
      *
      * @throws CryptoException if the passphrase is too short or too long
      */
-    public static PassphraseLock create(byte[] passphrase) {
-        if (passphrase.length < MIN_PASSPHRASE || passphrase.length > MAX_PASSPHRASE) {
-            throw new CryptoException("a passphrase has " + MIN_PASSPHRASE + " to " + MAX_PASSPHRASE + " bytes");
+    public static PassphraseCipher create(byte[] passphrase) {
+        if (passphrase.length < MIN_PASSPHRASE_BYTES || passphrase.length > MAX_PASSPHRASE_BYTES) {
+            throw new CryptoException(
+                    "a passphrase has " + MIN_PASSPHRASE_BYTES + " to " + MAX_PASSPHRASE_BYTES + " bytes");
         }
         byte[] salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
-        return new PassphraseLock(passphrase, salt, MEMORY_KIB, ITERATIONS, PARALLELISM);
+        return new PassphraseCipher(passphrase, salt, MEMORY_KIB, ITERATIONS, PARALLELISM);
     }
 
     /**
-     * Makes the lock again under which something was locked before.
+     * Recreates the cipher that encrypted a secret.
      *
-     * @throws CryptoException if its parameters are not to be believed
+     * @throws CryptoException if the stored parameters are invalid
      */
-    public static PassphraseLock of(Locked locked, byte[] passphrase) {
-        locked.check();
-        return new PassphraseLock(
-                passphrase, locked.salt(), locked.memoryKib(), locked.iterations(), locked.parallelism());
+    public static PassphraseCipher of(EncryptedSecret encrypted, byte[] passphrase) {
+        encrypted.validate();
+        return new PassphraseCipher(
+                passphrase, encrypted.salt(), encrypted.memoryKib(), encrypted.iterations(), encrypted.parallelism());
     }
 
-    public Locked lock(byte[] secret) {
+    public EncryptedSecret encrypt(byte[] secret) {
         byte[] nonce = new byte[NONCE_BYTES];
         new SecureRandom().nextBytes(nonce);
         try {
-            return new Locked(salt, memoryKib, iterations, parallelism, nonce, run(Cipher.ENCRYPT_MODE, nonce, secret));
+            return new EncryptedSecret(
+                    salt, memoryKib, iterations, parallelism, nonce, crypt(Cipher.ENCRYPT_MODE, nonce, secret));
         } catch (GeneralSecurityException e) {
             throw new CryptoException("this Java runtime cannot encrypt with AES-GCM", e);
         }
     }
 
     /**
-     * Returns the secret; the caller wipes it.
+     * Decrypts a secret. The caller must wipe it.
      *
-     * @throws CryptoException if the passphrase is another one, or the file was altered
+     * @throws CryptoException if the passphrase is wrong or the file was modified
      */
-    public byte[] open(Locked locked) {
-        locked.check();
+    public byte[] decrypt(EncryptedSecret encrypted) {
+        encrypted.validate();
         try {
-            return run(Cipher.DECRYPT_MODE, locked.nonce(), locked.ciphertext());
+            return crypt(Cipher.DECRYPT_MODE, encrypted.nonce(), encrypted.ciphertext());
         } catch (GeneralSecurityException e) {
             throw new CryptoException("the passphrase is wrong", e);
         }
     }
 
-    private byte[] run(int mode, byte[] nonce, byte[] input) throws GeneralSecurityException {
+    private byte[] crypt(int mode, byte[] nonce, byte[] input) throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(mode, key, new GCMParameterSpec(TAG_BITS, nonce));
         cipher.updateAAD(ByteBuffer.allocate(salt.length + 3 * Integer.BYTES)

@@ -12,11 +12,11 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate that a node shows in TLS. It can be replaced while contexts use it: the next handshake shows the new
- * one, connections that are open stay as they are. It is shown whatever its age, so that the other end can say why it
- * is refused. Thread-safe.
+ * A TLS key manager whose certificate can be replaced at run time. New handshakes use the new certificate; open
+ * connections are unaffected. An expired certificate is still presented, so that the peer can report why it rejects it.
+ * Thread-safe.
  */
-public final class ShownCertificate extends X509ExtendedKeyManager {
+public final class ReloadableKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "node";
     private static final String KEY_TYPE = "EC";
 
@@ -24,21 +24,21 @@ public final class ShownCertificate extends X509ExtendedKeyManager {
     private volatile List<X509Certificate> chain;
 
     /**
-     * @param authorities sent along as far as the certificate leads to them, so that somebody who has only a pin can
-     *     check it
+     * @param trustBundle provides the issuer chain, which is sent so that a client with only a CA pin can verify the
+     *     certificate
      */
-    public ShownCertificate(PrivateKey key, X509Certificate certificate, Authorities authorities) {
+    public ReloadableKeyManager(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
         this.key = key;
-        chain = chain(certificate, authorities);
+        chain = buildChain(certificate, trustBundle);
     }
 
-    /** @param certificate a certificate for the same key */
-    public void replace(X509Certificate certificate, Authorities authorities) {
-        chain = chain(certificate, authorities);
+    /** @param certificate a new certificate for the same private key */
+    public void replace(X509Certificate certificate, TrustBundle trustBundle) {
+        chain = buildChain(certificate, trustBundle);
     }
 
-    private static List<X509Certificate> chain(X509Certificate certificate, Authorities authorities) {
-        return Stream.concat(Stream.of(certificate), authorities.above(certificate).stream())
+    private static List<X509Certificate> buildChain(X509Certificate certificate, TrustBundle trustBundle) {
+        return Stream.concat(Stream.of(certificate), trustBundle.issuerChain(certificate).stream())
                 .toList();
     }
 

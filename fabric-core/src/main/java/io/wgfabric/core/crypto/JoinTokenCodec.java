@@ -20,29 +20,28 @@ import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies join tokens: EdDSA (RFC 8037 section 3.1) and nothing else, type, audience and issuer fixed. Time,
- * uses and revocation are not decided here but by the machine, from the replicated state. Thread-safe.
+ * Signs and verifies join tokens. Only EdDSA (RFC 8037 section 3.1) is accepted, with a fixed type, audience and
+ * issuer. The state machine, not this class, checks expiry, uses and revocation. Thread-safe.
  */
-public final class JoinTokens {
+public final class JoinTokenCodec {
     private final ClusterId cluster;
     private final PrivateKey signingKey;
     private final List<JwtConsumer> consumers;
 
-    /** A genuine token, known by its hash, so that the token itself is not kept. */
-    private record Known(Bytes hash, Checked.Genuine genuine) {}
+    /** A verified token, keyed by hash so that the secret is not retained. */
+    private record CachedToken(Bytes hash, Verification.Valid valid) {}
 
     /**
-     * The last token that was genuine: many nodes come with the same, and verifying it anew is a sixth of a join's
-     * work.
+     * The most recently verified token, cached because many nodes join with the same one and verification is expensive.
      */
-    private volatile @Nullable Known known;
+    private volatile @Nullable CachedToken lastValid;
 
-    public JoinTokens(ClusterId cluster, PrivateKey signingKey, PublicKey verifyingKey) {
+    public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, PublicKey verifyingKey) {
         this(cluster, signingKey, List.of(verifyingKey));
     }
 
-    /** @param verifyingKeys the keys whose tokens are believed, those most used first */
-    public JoinTokens(ClusterId cluster, PrivateKey signingKey, List<PublicKey> verifyingKeys) {
+    /** @param verifyingKeys the trusted public keys, the most frequently used first */
+    public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, List<PublicKey> verifyingKeys) {
         this.cluster = cluster;
         this.signingKey = signingKey;
         consumers = verifyingKeys.stream().map(key -> consumer(cluster, key)).toList();
@@ -54,12 +53,12 @@ public final class JoinTokens {
                 .setExpectedAudience(JoinToken.AUDIENCE)
                 .setExpectedIssuer(cluster.text())
                 .setVerificationKey(verifyingKey)
-                .setJwsProviderContext(Signatures.jose())
+                .setJwsProviderContext(Signatures.joseContext())
                 .setJwsAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, AlgorithmIdentifiers.EDDSA))
                 .setRequireJwtId()
                 .setRequireExpirationTime()
                 .setRequireNotBefore()
-                // The machine decides about time, with one clock for all managers.
+                // The state machine checks expiry against the cluster time.
                 .setAllowedClockSkewInSeconds(Integer.MAX_VALUE)
                 .build();
     }
@@ -69,7 +68,7 @@ public final class JoinTokens {
         jws.setHeader("typ", JoinToken.TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
         jws.setPayload(token.claims().toJson());
-        jws.setProviderContext(Signatures.jose());
+        jws.setProviderContext(Signatures.joseContext());
         jws.setKey(signingKey);
         try {
             return jws.getCompactSerialization();
@@ -78,46 +77,46 @@ public final class JoinTokens {
         }
     }
 
-    /** The result of a token's check: the token, or the reason why it is none of ours. */
-    public sealed interface Checked {
-        record Genuine(JoinToken token) implements Checked {}
+    /** The result of verifying a join token: its claims, or the reason for rejecting it. */
+    public sealed interface Verification {
+        record Valid(JoinToken token) implements Verification {}
 
-        record Refused(Rejection rejection) implements Checked {}
+        record Invalid(Rejection rejection) implements Verification {}
     }
 
-    public Checked verify(String text) {
+    public Verification verify(String text) {
         Bytes hash = Bytes.sha256(text.getBytes(StandardCharsets.UTF_8));
-        Known last = known;
-        if (last != null && last.hash().equals(hash)) {
-            return last.genuine();
+        CachedToken cached = lastValid;
+        if (cached != null && cached.hash().equals(hash)) {
+            return cached.valid();
         }
-        JoinToken peeked;
+        JoinToken unverified;
         try {
-            peeked = JoinToken.peek(text);
+            unverified = JoinToken.parseUnverified(text);
         } catch (CryptoException e) {
-            return refused(Reason.TOKEN_MALFORMED, String.valueOf(e.getMessage()));
+            return invalid(Reason.TOKEN_MALFORMED, String.valueOf(e.getMessage()));
         }
-        if (!peeked.cluster().equals(cluster)) {
-            return refused(
+        if (!unverified.cluster().equals(cluster)) {
+            return invalid(
                     Reason.TOKEN_WRONG_CLUSTER,
-                    "this token is for cluster " + peeked.cluster() + ", and this is " + cluster
+                    "this token is for cluster " + unverified.cluster() + ", and this is " + cluster
                             + "; ask this cluster's operator for one");
         }
         for (JwtConsumer consumer : consumers) {
             try {
-                Checked.Genuine genuine = new Checked.Genuine(JoinToken.of(consumer.processToClaims(text)));
-                known = new Known(hash, genuine);
-                return genuine;
+                Verification.Valid valid = new Verification.Valid(JoinToken.of(consumer.processToClaims(text)));
+                lastValid = new CachedToken(hash, valid);
+                return valid;
             } catch (InvalidJwtException | MalformedClaimException | IllegalArgumentException e) {
-                // There are two keys at most; a token that neither believes is refused below.
+                // Try the next key (there are at most two). The token is rejected below if none matches.
             }
         }
-        return refused(
+        return invalid(
                 Reason.TOKEN_MALFORMED,
                 "this token was not signed by this cluster, or was altered, or its key was retired; ask for a new one");
     }
 
-    private static Checked refused(Reason reason, String message) {
-        return new Checked.Refused(new Rejection(reason, message));
+    private static Verification invalid(Reason reason, String message) {
+        return new Verification.Invalid(new Rejection(reason, message));
     }
 }

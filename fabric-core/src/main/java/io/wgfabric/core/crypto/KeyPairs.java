@@ -11,9 +11,9 @@ import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 
-/** The two kinds of keys that sign: ECDSA on P-256 for certificates and TLS, Ed25519 (RFC 8032) for JWS. */
-public final class Keys {
-    private Keys() {}
+/** Generates and decodes signing keys: ECDSA P-256 for certificates and TLS, and Ed25519 (RFC 8032) for JWS. */
+public final class KeyPairs {
+    private KeyPairs() {}
 
     public static KeyPair generateP256() {
         try {
@@ -33,7 +33,7 @@ public final class Keys {
         }
     }
 
-    /** @param pkcs8 the private key, PKCS #8 (RFC 5958) in DER */
+    /** @param pkcs8 the DER-encoded PKCS #8 private key (RFC 5958) */
     public static PrivateKey decodePrivate(String algorithm, byte[] pkcs8) {
         try {
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -42,7 +42,7 @@ public final class Keys {
         }
     }
 
-    /** @param spki the public key, SubjectPublicKeyInfo (RFC 5280 section 4.1) in DER */
+    /** @param spki the DER-encoded SubjectPublicKeyInfo (RFC 5280 section 4.1) */
     public static PublicKey decodePublic(String algorithm, byte[] spki) {
         try {
             return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(spki));

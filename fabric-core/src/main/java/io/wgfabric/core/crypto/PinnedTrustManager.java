@@ -13,34 +13,33 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts the cluster as a joining node must, which knows only what its token says: a server is trusted if it shows an
- * authority with the pinned key, and a manager's certificate that leads to it. Remembers the authority that it saw.
- * Thread-safe.
+ * The TLS trust manager of a joining node, which knows only the CA pin from its token. A server must present the pinned
+ * CA and a manager certificate that chains to it. The CA is retained for later use. Thread-safe.
  */
-public final class PinTrust extends X509ExtendedTrustManager {
+public final class PinnedTrustManager extends X509ExtendedTrustManager {
     private final ClusterId cluster;
     private final Bytes pin;
     private final InstantSource clock;
-    private volatile @Nullable X509Certificate authority;
+    private volatile @Nullable X509Certificate pinnedCa;
 
-    public PinTrust(ClusterId cluster, Bytes pin, InstantSource clock) {
+    public PinnedTrustManager(ClusterId cluster, Bytes pin, InstantSource clock) {
         this.cluster = cluster;
         this.pin = pin;
         this.clock = clock;
     }
 
-    /** Returns the authority that a trusted server has shown; null before the first handshake. */
-    public @Nullable X509Certificate authority() {
-        return authority;
+    /** Returns the CA certificate presented by a trusted server, or null before the first handshake. */
+    public @Nullable X509Certificate pinnedCa() {
+        return pinnedCa;
     }
 
     private void check(X509Certificate[] chain) throws CertificateException {
-        X509Certificate pinned = Pin.find(pin, Arrays.asList(chain))
+        X509Certificate pinned = CaPin.find(pin, Arrays.asList(chain))
                 .orElseThrow(
                         () -> new CertificateException("the server is not of the cluster that this token belongs to"));
-        new FabricTrust(pinned, cluster, identity -> identity.role() == Role.MGMT, clock)
+        new ClusterTrustManager(pinned, cluster, identity -> identity.role() == Role.MGMT, clock)
                 .checkServerTrusted(chain, "UNKNOWN");
-        authority = pinned;
+        pinnedCa = pinned;
     }
 
     @Override

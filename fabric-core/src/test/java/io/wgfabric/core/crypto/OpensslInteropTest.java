@@ -21,23 +21,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** OpenSSL believes our certificates, held to RFC 5280 as strictly as Python does by itself from 3.13 on. */
+/**
+ * Tests that OpenSSL accepts the cluster's certificates in strict RFC 5280 mode, which Python 3.13 and later enable by
+ * default.
+ */
 @Timeout(60)
 @Tag("interop")
-class OpensslTest {
+class OpensslInteropTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
-    private Path folder;
+    private Path directory;
 
     private String pem(String name, X509Certificate certificate) throws IOException, GeneralSecurityException {
-        byte[] line = "\n".getBytes(StandardCharsets.US_ASCII);
-        Path file = folder.resolve(name);
+        byte[] lineSeparator = "\n".getBytes(StandardCharsets.US_ASCII);
+        Path file = directory.resolve(name);
         Files.writeString(
                 file,
                 "-----BEGIN CERTIFICATE-----\n"
-                        + Base64.getMimeEncoder(64, line).encodeToString(certificate.getEncoded())
+                        + Base64.getMimeEncoder(64, lineSeparator).encodeToString(certificate.getEncoded())
                         + "\n-----END CERTIFICATE-----\n");
         return file.toString();
     }
@@ -46,28 +49,28 @@ class OpensslTest {
         List<String> command = new ArrayList<>(List.of("openssl", "verify", "-x509_strict"));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), said);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
     }
 
     @Test
-    void certificatesOfNodesAndOfTheNextAuthorityAreInOrder() throws Exception {
+    void opensslAcceptsNodeAndCrossCertificates() throws Exception {
         Instant now = Instant.now();
-        CertificateAuthority old = CertificateAuthority.create(CLUSTER, Keys.generateP256(), now);
-        KeyPair pair = Keys.generateP256();
-        CertificateAuthority next = CertificateAuthority.create(CLUSTER, pair, now);
-        NodeIdentity who = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(3));
-        String root = pem("old.pem", old.certificate());
+        CertificateAuthority oldCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+        KeyPair newCaKey = KeyPairs.generateP256();
+        CertificateAuthority newCa = CertificateAuthority.create(CLUSTER, newCaKey, now);
+        NodeIdentity identity = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(3));
+        String root = pem("old.pem", oldCa.certificate());
 
         verify(
                 "-CAfile",
                 root,
-                pem("node.pem", old.issueNode(Keys.generateP256().getPublic(), who, now)));
+                pem("node.pem", oldCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now)));
         verify(
                 "-CAfile",
                 root,
                 "-untrusted",
-                pem("cross.pem", old.certifyNext(pair.getPublic(), now)),
-                pem("late.pem", next.issueNode(Keys.generateP256().getPublic(), who, now)));
+                pem("cross.pem", oldCa.crossCertify(newCaKey.getPublic(), now)),
+                pem("late.pem", newCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now)));
     }
 }

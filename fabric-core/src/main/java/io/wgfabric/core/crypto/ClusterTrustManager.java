@@ -1,0 +1,183 @@
+package io.wgfabric.core.crypto;
+
+import io.wgfabric.api.ClusterId;
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * A TLS trust manager that accepts only nodes of one cluster. A certificate must chain to a cluster CA, be currently
+ * valid and carry a {@link NodeIdentity} that the filter accepts. Host names are not checked. Thread-safe.
+ */
+public final class ClusterTrustManager extends X509ExtendedTrustManager {
+    private final Supplier<TrustBundle> trustBundle;
+    private final ClusterId cluster;
+    private final Predicate<NodeIdentity> identityFilter;
+    private final InstantSource clock;
+    private final Consumer<X509Certificate> newCaListener;
+
+    /** Creates a trust manager for a cluster with a single, fixed CA. */
+    public ClusterTrustManager(
+            X509Certificate ca, ClusterId cluster, Predicate<NodeIdentity> identityFilter, InstantSource clock) {
+        this(constant(TrustBundle.of(ca)), cluster, identityFilter, clock);
+    }
+
+    private static Supplier<TrustBundle> constant(TrustBundle trustBundle) {
+        return () -> trustBundle;
+    }
+
+    /**
+     * @param trustBundle supplies the current trust bundle; called for each handshake
+     * @param identityFilter selects the nodes to trust; called for each handshake
+     */
+    public ClusterTrustManager(
+            Supplier<TrustBundle> trustBundle,
+            ClusterId cluster,
+            Predicate<NodeIdentity> identityFilter,
+            InstantSource clock) {
+        this(trustBundle, cluster, identityFilter, clock, next -> {});
+    }
+
+    private ClusterTrustManager(
+            Supplier<TrustBundle> trustBundle,
+            ClusterId cluster,
+            Predicate<NodeIdentity> identityFilter,
+            InstantSource clock,
+            Consumer<X509Certificate> newCaListener) {
+        this.trustBundle = trustBundle;
+        this.cluster = cluster;
+        this.identityFilter = identityFilter;
+        this.clock = clock;
+        this.newCaListener = newCaListener;
+    }
+
+    /**
+     * Returns a copy that reports new CAs, for nodes that have no other way to learn of a CA rotation.
+     *
+     * @param listener called with a cross-certified CA that is not yet in the trust bundle, whenever a node presents a
+     *     certificate from it
+     */
+    public ClusterTrustManager withNewCaListener(Consumer<X509Certificate> listener) {
+        return new ClusterTrustManager(trustBundle, cluster, identityFilter, clock, listener);
+    }
+
+    /** Returns the current trust bundle. */
+    public TrustBundle trustBundle() {
+        return trustBundle.get();
+    }
+
+    /**
+     * Verifies a certificate and returns its node identity.
+     *
+     * @throws CertificateException if the certificate is from another cluster, is outside its validity period or is
+     *     rejected by the filter
+     */
+    public NodeIdentity verify(X509Certificate certificate) throws CertificateException {
+        NodeIdentity identity = verifyIgnoringValidity(new X509Certificate[] {certificate});
+        requireValid(certificate);
+        return identity;
+    }
+
+    private NodeIdentity identify(X509Certificate certificate) throws CertificateException {
+        NodeIdentity identity = NodeIdentity.of(certificate)
+                .filter(candidate -> candidate.cluster().equals(cluster))
+                .orElseThrow(() -> new CertificateException("the certificate names no node of this cluster"));
+        if (!identityFilter.test(identity)) {
+            throw new CertificateException("node " + identity.node() + " is not admitted here");
+        }
+        return identity;
+    }
+
+    /** @throws CertificateException if the certificate has expired or is not yet valid */
+    public void requireValid(X509Certificate certificate) throws CertificateException {
+        Instant now = clock.instant();
+        Instant notAfter = certificate.getNotAfter().toInstant();
+        if (now.isAfter(notAfter)) {
+            throw new CertificateExpiredException("the certificate expired at " + notAfter);
+        }
+        Instant notBefore = certificate.getNotBefore().toInstant();
+        if (now.isBefore(notBefore)) {
+            throw new CertificateNotYetValidException(
+                    "the certificate is valid from " + notBefore + " on; is the clock of this machine right?");
+        }
+    }
+
+    /**
+     * Verifies a chain like {@link #checkClientTrusted}, except for the leaf's validity period, and returns its node
+     * identity.
+     *
+     * @throws CertificateException if the chain is from another cluster or is rejected by the filter
+     */
+    public NodeIdentity verifyIgnoringValidity(X509Certificate[] chain) throws CertificateException {
+        var unused = trustBundle.get().issuer(chain, clock.instant());
+        return verifyLeaf(chain[0]);
+    }
+
+    /** Verifies a leaf certificate, except for its issuer and validity period. */
+    private NodeIdentity verifyLeaf(X509Certificate certificate) throws CertificateException {
+        Set<String> critical = certificate.getCriticalExtensionOIDs();
+        if (critical == null || certificate.getBasicConstraints() >= 0) {
+            throw new CertificateException("an authority's certificate is no node's");
+        }
+        return identify(certificate);
+    }
+
+    private void check(X509Certificate[] chain) throws CertificateException {
+        TrustBundle bundle = trustBundle.get();
+        X509Certificate issuer = bundle.issuer(chain, clock.instant());
+        var unused = verifyLeaf(chain[0]);
+        requireValid(chain[0]);
+        if (!bundle.trustedCas().contains(issuer)) {
+            newCaListener.accept(issuer);
+        }
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        check(chain);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return trustBundle.get().trustedCas().toArray(X509Certificate[]::new);
+    }
+}
