@@ -5,12 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Damages bytes without knowing their form: flips, cuts, doubles, splices and fills. */
-final class ByteMutation implements Mutation {
+/** A format-agnostic fuzzing mutation that flips, truncates, duplicates, splices and fills bytes. */
+final class ByteMutation implements FuzzMutation {
     private static final int[] EXTREMES = {0, -1, 1, Integer.MAX_VALUE, Integer.MIN_VALUE, 1 << 16, 1 << 24, -2};
 
-    /** Text that parsers have stumbled over: NUL, a lone surrogate, a byte order mark, digits of another script. */
-    private static final byte[][] MORSELS = {
+    /**
+     * Byte sequences that often break parsers, such as NUL, a lone surrogate, a byte order mark and non-Latin digits.
+     */
+    private static final byte[][] SPECIAL_SEQUENCES = {
         {0},
         {(byte) 0xed, (byte) 0xa0, (byte) 0x80},
         {(byte) 0xc0, (byte) 0x80},
@@ -30,64 +32,64 @@ final class ByteMutation implements Mutation {
     }
 
     @Override
-    public byte[] damage(Random random, byte[] sound, byte[] other) {
-        if (sound.length == 0) {
-            return MORSELS[random.nextInt(MORSELS.length)].clone();
+    public byte[] mutate(Random random, byte[] input, byte[] donor) {
+        if (input.length == 0) {
+            return SPECIAL_SEQUENCES[random.nextInt(SPECIAL_SEQUENCES.length)].clone();
         }
-        int at = random.nextInt(sound.length);
-        int end = at + random.nextInt(Math.min(sound.length - at, 64) + 1);
+        int offset = random.nextInt(input.length);
+        int end = offset + random.nextInt(Math.min(input.length - offset, 64) + 1);
         return switch (random.nextInt(10)) {
-            case 0 -> with(sound, at, (byte) (sound[at] ^ 1 << random.nextInt(8)));
-            case 1 -> with(sound, at, (byte) random.nextInt());
-            case 2 -> Arrays.copyOf(sound, at);
-            case 3 -> replaced(sound, at, end, new byte[0]);
-            case 4 -> replaced(sound, at, at, Arrays.copyOfRange(sound, at, end));
-            case 5 -> replaced(sound, at, end, MORSELS[random.nextInt(MORSELS.length)]);
-            case 6 -> replaced(sound, at, sound.length, tail(random, other));
-            case 7 -> replaced(sound, at, end, filled(random, random.nextInt(600)));
-            case 8 -> extreme(random, sound, at);
-            // A fill is rare, since a long input takes long.
+            case 0 -> withByte(input, offset, (byte) (input[offset] ^ 1 << random.nextInt(8)));
+            case 1 -> withByte(input, offset, (byte) random.nextInt());
+            case 2 -> Arrays.copyOf(input, offset);
+            case 3 -> replaceRange(input, offset, end, new byte[0]);
+            case 4 -> replaceRange(input, offset, offset, Arrays.copyOfRange(input, offset, end));
+            case 5 -> replaceRange(input, offset, end, SPECIAL_SEQUENCES[random.nextInt(SPECIAL_SEQUENCES.length)]);
+            case 6 -> replaceRange(input, offset, input.length, tail(random, donor));
+            case 7 -> replaceRange(input, offset, end, filler(random, random.nextInt(600)));
+            case 8 -> withExtremeInt(random, input, offset);
+            // Large fills are rare because long inputs are slow.
             default ->
                 random.nextInt(40) == 0
-                        ? replaced(sound, at, at, filled(random, random.nextInt(MAX_BYTES)))
-                        : with(sound, at, (byte) (sound[at] + 1));
+                        ? replaceRange(input, offset, offset, filler(random, random.nextInt(MAX_BYTES)))
+                        : withByte(input, offset, (byte) (input[offset] + 1));
         };
     }
 
-    private static byte[] with(byte[] sound, int at, byte value) {
-        byte[] damaged = sound.clone();
-        damaged[at] = value;
-        return damaged;
+    private static byte[] withByte(byte[] input, int offset, byte value) {
+        byte[] mutated = input.clone();
+        mutated[offset] = value;
+        return mutated;
     }
 
-    private static byte[] tail(Random random, byte[] other) {
-        return Arrays.copyOfRange(other, random.nextInt(other.length + 1), other.length);
+    private static byte[] tail(Random random, byte[] donor) {
+        return Arrays.copyOfRange(donor, random.nextInt(donor.length + 1), donor.length);
     }
 
-    private static byte[] filled(Random random, int length) {
-        byte[] filling = new byte[length];
+    private static byte[] filler(Random random, int length) {
+        byte[] filler = new byte[length];
         if (random.nextBoolean()) {
-            Arrays.fill(filling, (byte) random.nextInt());
+            Arrays.fill(filler, (byte) random.nextInt());
         } else {
-            random.nextBytes(filling);
+            random.nextBytes(filler);
         }
-        return filling;
+        return filler;
     }
 
-    private static byte[] extreme(Random random, byte[] sound, int at) {
-        byte[] damaged = sound.clone();
-        if (at + Integer.BYTES <= damaged.length) {
-            ByteBuffer.wrap(damaged).putInt(at, EXTREMES[random.nextInt(EXTREMES.length)]);
+    private static byte[] withExtremeInt(Random random, byte[] input, int offset) {
+        byte[] mutated = input.clone();
+        if (offset + Integer.BYTES <= mutated.length) {
+            ByteBuffer.wrap(mutated).putInt(offset, EXTREMES[random.nextInt(EXTREMES.length)]);
         }
-        return damaged;
+        return mutated;
     }
 
-    /** Returns the input with another text in the place of a range, as far as the limit allows. */
-    static byte[] replaced(byte[] sound, int from, int to, byte[] by) {
-        int length = sound.length - (to - from) + by.length;
-        byte[] damaged = Arrays.copyOf(sound, from + by.length + sound.length - to);
-        System.arraycopy(by, 0, damaged, from, by.length);
-        System.arraycopy(sound, to, damaged, from + by.length, sound.length - to);
-        return length <= MAX_BYTES ? damaged : Arrays.copyOf(damaged, MAX_BYTES);
+    /** Returns the input with a range replaced, truncated to the size limit. */
+    static byte[] replaceRange(byte[] input, int from, int to, byte[] replacement) {
+        int length = input.length - (to - from) + replacement.length;
+        byte[] mutated = Arrays.copyOf(input, from + replacement.length + input.length - to);
+        System.arraycopy(replacement, 0, mutated, from, replacement.length);
+        System.arraycopy(input, to, mutated, from + replacement.length, input.length - to);
+        return length <= MAX_BYTES ? mutated : Arrays.copyOf(mutated, MAX_BYTES);
     }
 }

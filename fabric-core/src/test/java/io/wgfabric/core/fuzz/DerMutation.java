@@ -7,69 +7,69 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Damages DER (X.690): changes one element of a certificate or request and writes lengths that fit all around it, or
- * one that lies.
+ * A fuzzing mutation for DER (X.690) that changes one element of a certificate or CSR. Enclosing lengths are
+ * recomputed, unless the mutation is a false length.
  */
-final class DerMutation implements Mutation {
+final class DerMutation implements FuzzMutation {
     private static final int CONSTRUCTED = 0x20;
     private static final int MAX_DEPTH = 24;
 
-    /** An element has either parts or bytes. */
-    private static final class Element {
+    /** A DER element, with either children or content bytes. */
+    private static final class DerElement {
         int tag;
-        final List<Element> parts = new ArrayList<>();
+        final List<DerElement> children = new ArrayList<>();
         byte[] bytes = new byte[0];
-        /** The bytes that are written in place of the true length. */
-        byte[] lie = new byte[0];
+        /** The bytes to write instead of the real length, if any. */
+        byte[] fakeLength = new byte[0];
     }
 
     @Override
-    public byte[] damage(Random random, byte[] sound, byte[] other) {
-        List<Element> roots = parse(sound, 0, sound.length, 0);
-        List<Element> all = new ArrayList<>();
+    public byte[] mutate(Random random, byte[] input, byte[] donorInput) {
+        List<DerElement> roots = parse(input, 0, input.length, 0);
+        List<DerElement> all = new ArrayList<>();
         roots.forEach(root -> collect(root, all));
         if (all.isEmpty()) {
-            return new ByteMutation().damage(random, sound, other);
+            return new ByteMutation().mutate(random, input, donorInput);
         }
-        change(random, all.get(random.nextInt(all.size())), all);
+        mutateElement(random, all.get(random.nextInt(all.size())), all);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         roots.forEach(root -> write(root, out));
-        return out.size() <= MAX_BYTES ? out.toByteArray() : sound;
+        return out.size() <= MAX_BYTES ? out.toByteArray() : input;
     }
 
-    private static void change(Random random, Element element, List<Element> all) {
-        Element donor = all.get(random.nextInt(all.size()));
+    private static void mutateElement(Random random, DerElement element, List<DerElement> all) {
+        DerElement donor = all.get(random.nextInt(all.size()));
         switch (random.nextInt(8)) {
-            case 0 -> element.lie = lie(random);
+            case 0 -> element.fakeLength = fakeLength(random);
             case 1 -> element.tag = random.nextInt(256);
-            case 2 -> element.parts.clear();
+            case 2 -> element.children.clear();
             case 3 -> {
-                if (!element.parts.isEmpty()) {
-                    Element part = element.parts.get(random.nextInt(element.parts.size()));
+                if (!element.children.isEmpty()) {
+                    DerElement child = element.children.get(random.nextInt(element.children.size()));
                     for (int i = random.nextInt(60); i >= 0; i--) {
-                        element.parts.add(part);
+                        element.children.add(child);
                     }
                 }
             }
-            case 4 -> bury(element, 1 + random.nextInt(random.nextInt(10) == 0 ? 4_000 : 20));
+            case 4 -> nest(element, 1 + random.nextInt(random.nextInt(10) == 0 ? 4_000 : 20));
             case 5 -> {
-                element.parts.clear();
+                element.children.clear();
                 element.bytes = donor.bytes;
                 element.tag = donor.tag;
             }
             case 6 -> {
-                byte[] filling = new byte[random.nextInt(random.nextInt(10) == 0 ? 20_000 : 80)];
-                random.nextBytes(filling);
-                element.parts.clear();
-                element.bytes = filling;
+                byte[] filler = new byte[random.nextInt(random.nextInt(10) == 0 ? 20_000 : 80)];
+                random.nextBytes(filler);
+                element.children.clear();
+                element.bytes = filler;
             }
-            default -> element.bytes = new ByteMutation().damage(random, element.bytes, donor.bytes);
+            default -> element.bytes = new ByteMutation().mutate(random, element.bytes, donor.bytes);
         }
     }
 
-    /** Returns a length that claims gigabytes, that has no end, or that takes more bytes than a length may. */
-    private static byte[] lie(Random random) {
-        byte[][] lies = {
+    /** Returns an invalid length encoding, such as a huge, indefinite or overlong one. */
+    private static byte[] fakeLength(Random random) {
+        byte[][] lengths = {
             {(byte) 0x80},
             {(byte) 0x84, 0x7f, (byte) 0xff, (byte) 0xff, (byte) 0xff},
             {(byte) 0x84, (byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff},
@@ -80,14 +80,14 @@ final class DerMutation implements Mutation {
             {(byte) random.nextInt(128)},
             {(byte) 0x82, (byte) random.nextInt(), (byte) random.nextInt()}
         };
-        return lies[random.nextInt(lies.length)];
+        return lengths[random.nextInt(lengths.length)];
     }
 
-    private static void bury(Element element, int depth) {
-        // Elements are encoded from the inside, so that deep nesting takes no stack here.
-        ByteArrayOutputStream inside = new ByteArrayOutputStream();
-        write(element, inside);
-        byte[] bytes = inside.toByteArray();
+    private static void nest(DerElement element, int depth) {
+        // Encode from the inside out, so that deep nesting needs no recursion.
+        ByteArrayOutputStream inner = new ByteArrayOutputStream();
+        write(element, inner);
+        byte[] bytes = inner.toByteArray();
         for (int i = 0; i < depth; i++) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             out.write(0x30);
@@ -99,62 +99,62 @@ final class DerMutation implements Mutation {
             }
         }
         element.tag = 0x30;
-        element.parts.clear();
+        element.children.clear();
         element.bytes = bytes;
     }
 
-    private static void collect(Element element, List<Element> into) {
-        into.add(element);
-        element.parts.forEach(part -> collect(part, into));
+    private static void collect(DerElement element, List<DerElement> result) {
+        result.add(element);
+        element.children.forEach(child -> collect(child, result));
     }
 
-    /** Returns the elements of a range, or none if it is no row of whole ones. */
-    private static List<Element> parse(byte[] in, int from, int to, int depth) {
-        List<Element> elements = new ArrayList<>();
-        int at = from;
-        while (at < to) {
-            if (to - at < 2) {
+    /** Parses the elements in a range, or returns an empty list if it is not a sequence of complete elements. */
+    private static List<DerElement> parse(byte[] in, int from, int to, int depth) {
+        List<DerElement> elements = new ArrayList<>();
+        int offset = from;
+        while (offset < to) {
+            if (to - offset < 2) {
                 return List.of();
             }
-            Element element = new Element();
-            element.tag = in[at++] & 0xff;
-            int length = in[at++] & 0xff;
+            DerElement element = new DerElement();
+            element.tag = in[offset++] & 0xff;
+            int length = in[offset++] & 0xff;
             if (length > 0x80) {
                 int count = length & 0x7f;
-                if (count > 3 || to - at < count) {
+                if (count > 3 || to - offset < count) {
                     return List.of();
                 }
                 length = 0;
                 for (int i = 0; i < count; i++) {
-                    length = length << 8 | (in[at++] & 0xff);
+                    length = length << 8 | (in[offset++] & 0xff);
                 }
             } else if (length == 0x80) {
                 return List.of();
             }
-            if (length > to - at) {
+            if (length > to - offset) {
                 return List.of();
             }
-            // Extensions hide DER in strings of octets, which are looked into where they are a row of whole elements.
-            boolean inside = (element.tag & CONSTRUCTED) != 0 || element.tag == 0x04;
-            if (inside && depth < MAX_DEPTH) {
-                element.parts.addAll(parse(in, at, at + length, depth + 1));
+            // Extensions wrap DER in octet strings, so parse those too if they hold complete elements.
+            boolean mayContainDer = (element.tag & CONSTRUCTED) != 0 || element.tag == 0x04;
+            if (mayContainDer && depth < MAX_DEPTH) {
+                element.children.addAll(parse(in, offset, offset + length, depth + 1));
             }
-            element.bytes = Arrays.copyOfRange(in, at, at + length);
-            at += length;
+            element.bytes = Arrays.copyOfRange(in, offset, offset + length);
+            offset += length;
             elements.add(element);
         }
         return elements;
     }
 
-    private static void write(Element element, ByteArrayOutputStream out) {
+    private static void write(DerElement element, ByteArrayOutputStream out) {
         byte[] content = element.bytes;
-        if (!element.parts.isEmpty()) {
+        if (!element.children.isEmpty()) {
             ByteArrayOutputStream inner = new ByteArrayOutputStream();
-            element.parts.forEach(part -> write(part, inner));
+            element.children.forEach(child -> write(child, inner));
             content = inner.toByteArray();
         }
         out.write(element.tag);
-        out.writeBytes(element.lie.length > 0 ? element.lie : length(content.length));
+        out.writeBytes(element.fakeLength.length > 0 ? element.fakeLength : length(content.length));
         out.writeBytes(content);
     }
 

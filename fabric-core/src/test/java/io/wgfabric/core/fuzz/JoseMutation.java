@@ -6,9 +6,10 @@ import java.util.Base64;
 import java.util.Random;
 
 /**
- * Damages the compact serialization (RFC 7515 section 7.1): changes one part below its Base64, or the parts themselves.
+ * A fuzzing mutation for the JWS compact serialization (RFC 7515 section 7.1). It changes the decoded content of one
+ * part, or the list of parts.
  */
-final class JoseMutation implements Mutation {
+final class JoseMutation implements FuzzMutation {
     private static final String[] HEADERS = {
         "{\"alg\":\"none\"}",
         "{\"alg\":\"HS256\",\"typ\":\"wgfabric-join+jwt\"}",
@@ -24,24 +25,24 @@ final class JoseMutation implements Mutation {
     private final ByteMutation bytes = new ByteMutation();
 
     @Override
-    public byte[] damage(Random random, byte[] sound, byte[] other) {
-        String[] parts = new String(sound, StandardCharsets.UTF_8).split("\\.", -1);
-        String[] others = new String(other, StandardCharsets.UTF_8).split("\\.", -1);
+    public byte[] mutate(Random random, byte[] input, byte[] donor) {
+        String[] parts = new String(input, StandardCharsets.UTF_8).split("\\.", -1);
+        String[] donorParts = new String(donor, StandardCharsets.UTF_8).split("\\.", -1);
         int part = random.nextInt(parts.length);
         switch (random.nextInt(8)) {
-            case 0 -> parts[part] = others[Math.min(part, others.length - 1)];
+            case 0 -> parts[part] = donorParts[Math.min(part, donorParts.length - 1)];
             case 1 -> parts[part] = "";
-            // An encrypted token has two parts more (RFC 7516).
+            // Vary the number of parts; a JWE has two more (RFC 7516).
             case 2 -> parts = resized(parts, 1 + random.nextInt(7));
             case 3 -> parts[0] = encode(HEADERS[random.nextInt(HEADERS.length)].getBytes(StandardCharsets.UTF_8));
-            default -> parts[part] = encode(inside(random, part, decode(parts[part]), other));
+            default -> parts[part] = encode(mutatePart(random, part, decode(parts[part]), donor));
         }
-        byte[] damaged = String.join(".", parts).getBytes(StandardCharsets.UTF_8);
-        return damaged.length <= MAX_BYTES ? damaged : sound;
+        byte[] mutated = String.join(".", parts).getBytes(StandardCharsets.UTF_8);
+        return mutated.length <= MAX_BYTES ? mutated : input;
     }
 
-    private byte[] inside(Random random, int part, byte[] content, byte[] other) {
-        return part == 2 ? bytes.damage(random, content, other) : json.damage(random, content, other);
+    private byte[] mutatePart(Random random, int part, byte[] content, byte[] donor) {
+        return part == 2 ? bytes.mutate(random, content, donor) : json.mutate(random, content, donor);
     }
 
     private static String[] resized(String[] parts, int count) {

@@ -12,12 +12,12 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
-/** Damages JSON: takes one value at any depth and drops, replaces, repeats, moves or buries it. */
-final class JsonMutation implements Mutation {
+/** A fuzzing mutation for JSON that removes, replaces, repeats, copies or nests one value at any depth. */
+final class JsonMutation implements FuzzMutation {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    /** The texts that are written as they are, even where they are no JSON. */
-    private static final String[] RAW = {
+    /** Values that are inserted verbatim, even if they are not valid JSON. */
+    private static final String[] RAW_VALUES = {
         "null",
         "true",
         "0",
@@ -57,7 +57,7 @@ final class JsonMutation implements Mutation {
         "{\"a\":".repeat(40) + "1" + "}".repeat(40)
     };
 
-    private record Place(JsonNode parent, String name, int index) {
+    private record JsonLocation(JsonNode parent, String name, int index) {
         JsonNode get() {
             return parent instanceof ArrayNode array ? array.get(index) : parent.path(name);
         }
@@ -80,39 +80,41 @@ final class JsonMutation implements Mutation {
     }
 
     @Override
-    public byte[] damage(Random random, byte[] sound, byte[] other) {
-        JsonNode whole;
+    public byte[] mutate(Random random, byte[] input, byte[] donor) {
+        JsonNode root;
         try {
-            whole = Json.mapper().readTree(sound);
+            root = Json.mapper().readTree(input);
         } catch (JacksonException e) {
-            // An input that was damaged before may be no JSON any more.
-            return new ByteMutation().damage(random, sound, other);
+            // An earlier mutation may have made the input invalid JSON.
+            return new ByteMutation().mutate(random, input, donor);
         }
-        List<Place> places = new ArrayList<>();
-        collect(whole, places);
-        if (places.isEmpty() || random.nextInt(100) == 0) {
+        List<JsonLocation> locations = new ArrayList<>();
+        collect(root, locations);
+        if (locations.isEmpty() || random.nextInt(100) == 0) {
             return raw(random).getBytes(StandardCharsets.UTF_8);
         }
-        Place place = places.get(random.nextInt(places.size()));
+        JsonLocation location = locations.get(random.nextInt(locations.size()));
         switch (random.nextInt(8)) {
-            case 0 -> place.remove();
-            case 1 -> place.set(places.get(random.nextInt(places.size())).get().deepCopy());
-            case 2 -> place.set(NODES.arrayNode().add(place.get().deepCopy()));
-            case 3 -> repeat(random, place);
-            case 4 -> place.set(text(random, place.get()));
-            case 5 -> addUnknown(random, place);
-            default -> place.set(NODES.rawValueNode(new RawValue(raw(random))));
+            case 0 -> location.remove();
+            case 1 ->
+                location.set(
+                        locations.get(random.nextInt(locations.size())).get().deepCopy());
+            case 2 -> location.set(NODES.arrayNode().add(location.get().deepCopy()));
+            case 3 -> repeat(random, location);
+            case 4 -> location.set(perturb(random, location.get()));
+            case 5 -> addUnknownField(random, location);
+            default -> location.set(NODES.rawValueNode(new RawValue(raw(random))));
         }
-        byte[] damaged = Json.mapper().writeValueAsBytes(whole);
-        return damaged.length <= MAX_BYTES ? damaged : sound;
+        byte[] mutated = Json.mapper().writeValueAsBytes(root);
+        return mutated.length <= MAX_BYTES ? mutated : input;
     }
 
     private static String raw(Random random) {
-        return RAW[random.nextInt(RAW.length)];
+        return RAW_VALUES[random.nextInt(RAW_VALUES.length)];
     }
 
-    /** Returns a text with one character changed, or another number near by. */
-    private static JsonNode text(Random random, JsonNode value) {
+    /** Returns a slightly changed string, or a nearby number. */
+    private static JsonNode perturb(Random random, JsonNode value) {
         if (value.canConvertToLong()) {
             return NODES.numberNode(value.asLong() + random.nextInt(5) - 2);
         }
@@ -120,19 +122,19 @@ final class JsonMutation implements Mutation {
         if (text.isEmpty()) {
             return NODES.stringNode("x");
         }
-        int at = random.nextInt(text.length());
+        int index = random.nextInt(text.length());
         switch (random.nextInt(3)) {
-            case 0 -> text.setCharAt(at, (char) ('-' + random.nextInt(80)));
-            case 1 -> text.deleteCharAt(at);
-            default -> text.insert(at, text.substring(at));
+            case 0 -> text.setCharAt(index, (char) ('-' + random.nextInt(80)));
+            case 1 -> text.deleteCharAt(index);
+            default -> text.insert(index, text.substring(index));
         }
         return NODES.stringNode(text.toString());
     }
 
-    /** Repeats an element many times, beyond what any list may have. */
-    private static void repeat(Random random, Place place) {
-        if (place.parent() instanceof ArrayNode array) {
-            JsonNode element = place.get();
+    /** Repeats an array element, sometimes beyond every list size limit. */
+    private static void repeat(Random random, JsonLocation location) {
+        if (location.parent() instanceof ArrayNode array) {
+            JsonNode element = location.get();
             int times = random.nextInt(8) == 0 ? 300 : 1 + random.nextInt(20);
             for (int i = 0; i < times; i++) {
                 array.add(element.deepCopy());
@@ -140,23 +142,23 @@ final class JsonMutation implements Mutation {
         }
     }
 
-    private static void addUnknown(Random random, Place place) {
-        if (place.parent() instanceof ObjectNode object) {
+    private static void addUnknownField(Random random, JsonLocation location) {
+        if (location.parent() instanceof ObjectNode object) {
             String[] names = {"admin", "role", "type", "@class", "__proto__", "", "access", "uses", "node"};
-            object.set(names[random.nextInt(names.length)], place.get().deepCopy());
+            object.set(names[random.nextInt(names.length)], location.get().deepCopy());
         }
     }
 
-    private static void collect(JsonNode node, List<Place> into) {
+    private static void collect(JsonNode node, List<JsonLocation> result) {
         if (node instanceof ObjectNode object) {
             for (String name : List.copyOf(object.propertyNames())) {
-                into.add(new Place(object, name, 0));
-                collect(object.get(name), into);
+                result.add(new JsonLocation(object, name, 0));
+                collect(object.get(name), result);
             }
         } else if (node instanceof ArrayNode array) {
             for (int i = 0; i < array.size(); i++) {
-                into.add(new Place(array, "", i));
-                collect(array.get(i), into);
+                result.add(new JsonLocation(array, "", i));
+                collect(array.get(i), result);
             }
         }
     }

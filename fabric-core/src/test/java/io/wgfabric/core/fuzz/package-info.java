@@ -1,4 +1,4 @@
-/** Damaged inputs for everything that reads bytes of others. */
+/** Fuzz tests for all parsers of untrusted input. */
 @NullMarked
 package io.wgfabric.core.fuzz;
 

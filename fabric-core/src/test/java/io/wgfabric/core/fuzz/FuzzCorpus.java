@@ -31,13 +31,13 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The inputs that were signed once with keys that nobody kept, so that a seed damages the same bytes on every run.
- * {@code -Dfuzz.corpus.write=true} writes another one, where the forms have changed.
+ * Valid fuzzing inputs, signed once with discarded keys so that a seed mutates the same bytes on every run. Regenerate
+ * them with {@code -Dfuzz.corpus.write=true} after a format change.
  *
- * @param tokenKey SubjectPublicKeyInfo of the key that signed the token
- * @param delta leads from the netmap to one in which a node was released and another one is gone
+ * @param tokenKey the SubjectPublicKeyInfo of the key that signed the token
+ * @param delta a delta from the netmap that releases one node from quarantine and removes another
  */
-record Corpus(
+record FuzzCorpus(
         Bytes token,
         Bytes tokenKey,
         Bytes request,
@@ -46,54 +46,54 @@ record Corpus(
         Bytes authority,
         Bytes netmap,
         Bytes delta) {
-    /** The time when all of it was made. */
+    /** The creation time of all corpus entries. */
     static final Instant TIME = Commands.START;
 
     static final ClusterId CLUSTER = ClusterId.of(1);
 
     private static final Path FILE = Path.of("src/test/resources/fuzz/corpus.json");
 
-    static Corpus read() {
+    static FuzzCorpus read() {
         try {
             if (Boolean.getBoolean("fuzz.corpus.write")) {
                 Files.createDirectories(FILE.getParent());
-                Files.writeString(FILE, Json.mapper().writeValueAsString(make()) + "\n");
+                Files.writeString(FILE, Json.mapper().writeValueAsString(generate()) + "\n");
                 fail(FILE + " was written; commit it, and run again without -Dfuzz.corpus.write");
             }
-            return Json.mapper().readValue(Files.readAllBytes(FILE), Corpus.class);
+            return Json.mapper().readValue(Files.readAllBytes(FILE), FuzzCorpus.class);
         } catch (IOException e) {
             throw new AssertionError(FILE + " cannot be read; write it with -Dfuzz.corpus.write=true", e);
         }
     }
 
-    private static Corpus make() {
-        KeyPair authorityPair = KeyPairs.generateP256();
+    private static FuzzCorpus generate() {
+        KeyPair caPair = KeyPairs.generateP256();
         KeyPair tokenPair = KeyPairs.generateEd25519();
-        KeyPair configPair = KeyPairs.generateEd25519();
+        KeyPair netmapPair = KeyPairs.generateEd25519();
         KeyPair nodePair = KeyPairs.generateP256();
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, authorityPair, TIME);
+        CertificateAuthority ca = CertificateAuthority.create(CLUSTER, caPair, TIME);
         JoinToken token = new JoinToken(
                 CLUSTER,
                 TokenId.of(5),
                 Role.PEER,
                 TIME,
                 TIME.plus(Duration.ofHours(1)),
-                CaPin.of(authority.certificate()),
+                CaPin.of(ca.certificate()),
                 List.of("m1.example.net:7443", "192.0.2.1:7443"));
         String signed = new JoinTokenCodec(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
-        var signer = authority.issueNetmapSigner(CLUSTER, 1, configPair.getPublic(), TIME);
-        NetmapSigner netmaps = new NetmapSigner(configPair.getPrivate(), signer, authority.certificate());
-        Netmap netmap = Netmap.of(Replay.of(Targets.state())).orElseThrow();
-        Netmap later = Netmap.of(Replay.of(Targets.later())).orElseThrow();
+        var signer = ca.issueNetmapSigner(CLUSTER, 1, netmapPair.getPublic(), TIME);
+        NetmapSigner netmaps = new NetmapSigner(netmapPair.getPrivate(), signer, ca.certificate());
+        Netmap netmap = Netmap.of(Replay.of(FuzzTargets.state())).orElseThrow();
+        Netmap later = Netmap.of(Replay.of(FuzzTargets.laterState())).orElseThrow();
         NetmapDelta delta = NetmapDelta.between(DigestedNetmap.of(netmap), DigestedNetmap.of(later));
-        return new Corpus(
+        return new FuzzCorpus(
                 ascii(signed),
                 Bytes.of(tokenPair.getPublic().getEncoded()),
                 Certificates.createCsr(nodePair),
-                Certificates.encode(authority.issueNode(
-                        nodePair.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(9)), TIME)),
+                Certificates.encode(
+                        ca.issueNode(nodePair.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(9)), TIME)),
                 Certificates.encode(signer),
-                Certificates.encode(authority.certificate()),
+                Certificates.encode(ca.certificate()),
                 ascii(netmaps.sign(netmap)),
                 ascii(netmaps.sign(delta).line()));
     }

@@ -73,63 +73,62 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 
-/** The targets for all that reads bytes of others in this module, with what it may refuse them by. */
-final class Targets {
+/**
+ * Defines a fuzz target for every parser of untrusted input in this module, including the exceptions that it may throw.
+ */
+final class FuzzTargets {
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
-    private final Corpus corpus = Corpus.read();
-    private final X509Certificate authority = Certificates.decode(corpus.authority());
+    private final FuzzCorpus corpus = FuzzCorpus.read();
+    private final X509Certificate ca = Certificates.decode(corpus.authority());
     private final State state = state();
 
-    static List<Target> all() {
-        Targets targets = new Targets();
-        Mutation bytes = new ByteMutation().repeated();
-        Mutation json = Mutation.oneOf(new JsonMutation(), new JsonMutation(), new ByteMutation())
+    static List<FuzzTarget> all() {
+        FuzzTargets targets = new FuzzTargets();
+        FuzzMutation bytes = new ByteMutation().repeated();
+        FuzzMutation json = FuzzMutation.oneOf(new JsonMutation(), new JsonMutation(), new ByteMutation())
                 .repeated();
-        Mutation der = Mutation.oneOf(new DerMutation(), new DerMutation(), new ByteMutation())
+        FuzzMutation der = FuzzMutation.oneOf(new DerMutation(), new DerMutation(), new ByteMutation())
                 .repeated();
-        Mutation jose = Mutation.oneOf(new JoseMutation(), new JoseMutation(), new ByteMutation())
+        FuzzMutation jose = FuzzMutation.oneOf(new JoseMutation(), new JoseMutation(), new ByteMutation())
                 .repeated();
-        Corpus corpus = targets.corpus;
+        FuzzCorpus corpus = targets.corpus;
         return List.of(
-                new Target("token", List.of(corpus.token().toArray()), jose, targets.tokens()),
-                new Target("request", List.of(corpus.request().toArray()), der, Targets::request),
-                new Target(
+                new FuzzTarget("token", List.of(corpus.token().toArray()), jose, targets.tokenParser()),
+                new FuzzTarget("request", List.of(corpus.request().toArray()), der, FuzzTargets::acceptsCsr),
+                new FuzzTarget(
                         "certificate",
                         List.of(
                                 corpus.certificate().toArray(),
                                 corpus.signerCertificate().toArray(),
                                 corpus.authority().toArray()),
                         der,
-                        targets::certificate),
-                new Target("netmap", List.of(corpus.netmap().toArray()), jose, targets.netmaps()),
-                new Target("delta", List.of(corpus.delta().toArray()), json, targets.deltas()),
-                new Target("wire", targets.wire(), json, targets::wire),
-                new Target("envelope", targets.envelopes(), json, targets::envelope),
-                new Target("outcome", golden("outcome"), json, Targets::outcome),
-                new Target("snapshot", snapshots(), json, Targets::snapshot),
-                new Target("backup", List.of(backup()), bytes, targets.backups()),
-                new Target("text", texts(), bytes, Targets::text));
+                        targets::acceptsCertificate),
+                new FuzzTarget("netmap", List.of(corpus.netmap().toArray()), jose, targets.netmapParser()),
+                new FuzzTarget("delta", List.of(corpus.delta().toArray()), json, targets.deltaParser()),
+                new FuzzTarget("wire", targets.wire(), json, targets::wire),
+                new FuzzTarget("envelope", targets.envelopes(), json, targets::acceptsEnvelope),
+                new FuzzTarget("outcome", golden("outcome"), json, FuzzTargets::acceptsOutcome),
+                new FuzzTarget("snapshot", snapshots(), json, FuzzTargets::acceptsSnapshot),
+                new FuzzTarget("backup", List.of(backup()), bytes, targets.backupParser()),
+                new FuzzTarget("text", texts(), bytes, FuzzTargets::acceptsText));
     }
 
-    /**
-     * Returns a cluster in the middle of everything: nodes, tokens of each kind, one node that rotates, one in
-     * quarantine.
-     */
+    /** Returns a cluster with managers, peers, tokens for both roles, one rotating node and one quarantined node. */
     static State state() {
-        return middle().state;
+        return populatedCluster().state;
     }
 
-    /** Returns the same cluster when one node has come back from quarantine and another one is gone. */
-    static State later() {
-        Commands commands = middle();
+    /** Returns the same cluster after one node was released from quarantine and another was removed. */
+    static State laterState() {
+        Commands commands = populatedCluster();
         commands.apply(Commands.SYSTEM, new Command.ReleaseNode(NodeId.of(4))).orThrow();
         commands.apply(Commands.SYSTEM, new Command.RemoveNode(NodeId.of(2), "gone"))
                 .orThrow();
         return commands.state;
     }
 
-    private static Commands middle() {
+    private static Commands populatedCluster() {
         Commands commands = Commands.bootstrapped("10.0.0.0/24", "fd00::/64");
         TokenId peers = commands.token(1, Role.PEER, 0);
         TokenId managers = commands.token(2, Role.MGMT, 3);
@@ -148,8 +147,8 @@ final class Targets {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static List<byte[]> golden(String folder) {
-        try (Stream<Path> files = Files.list(GOLDEN.resolve(folder))) {
+    private static List<byte[]> golden(String directory) {
+        try (Stream<Path> files = Files.list(GOLDEN.resolve(directory))) {
             List<byte[]> contents = new ArrayList<>();
             for (Path file : files.sorted().toList()) {
                 contents.add(Files.readAllBytes(file));
@@ -161,12 +160,12 @@ final class Targets {
     }
 
     /**
-     * Reads tokens. Only the token itself is genuine, however it is written; what is read without the signature is
-     * never trusted.
+     * Returns the join token parser. A token that verifies must have the original claims; unverified claims are never
+     * trusted.
      */
-    private Target.Reader tokens() {
+    private FuzzTarget.InputParser tokenParser() {
         JoinTokenCodec tokens = new JoinTokenCodec(
-                Corpus.CLUSTER,
+                FuzzCorpus.CLUSTER,
                 KeyPairs.generateEd25519().getPrivate(),
                 KeyPairs.decodePublic("Ed25519", corpus.tokenKey().toArray()));
         JoinToken original = JoinToken.parseUnverified(new String(corpus.token().toArray(), StandardCharsets.UTF_8));
@@ -177,15 +176,15 @@ final class Targets {
             } catch (CryptoException e) {
                 assertEquals(1, String.valueOf(e.getMessage()).lines().count());
             }
-            if (tokens.verify(text) instanceof JoinTokenCodec.Verification.Valid genuine) {
-                assertEquals(original, genuine.token());
+            if (tokens.verify(text) instanceof JoinTokenCodec.Verification.Valid valid) {
+                assertEquals(original, valid.token());
                 return true;
             }
             return false;
         };
     }
 
-    private static boolean request(byte[] input) {
+    private static boolean acceptsCsr(byte[] input) {
         try {
             CertificateAuthority.verifyCsr(Bytes.of(input));
             return true;
@@ -195,11 +194,10 @@ final class Targets {
     }
 
     /**
-     * Reads a certificate. One that says anything but the original is none of the authority's, whatever else it may be.
-     * Around what is signed DER may differ, such as in the count of unused bits of the signature, which the JDK does
-     * not look at.
+     * Parses a certificate. One that is trusted must have the original signed content. The surrounding DER may differ,
+     * for example in the signature's unused-bit count, which the JDK ignores.
      */
-    private boolean certificate(byte[] input) {
+    private boolean acceptsCertificate(byte[] input) {
         X509Certificate certificate;
         try {
             certificate = Certificates.decode(Bytes.of(input));
@@ -207,10 +205,10 @@ final class Targets {
             return false;
         }
         Optional<NodeIdentity> identity = NodeIdentity.of(certificate);
-        boolean signer = CertificateAuthority.netmapSignerGeneration(certificate, Corpus.CLUSTER)
+        boolean signer = CertificateAuthority.netmapSignerGeneration(certificate, FuzzCorpus.CLUSTER)
                 .isPresent();
         var unused = CaPin.of(certificate);
-        ClusterTrustManager trust = new ClusterTrustManager(authority, Corpus.CLUSTER, any -> true, () -> Corpus.TIME);
+        ClusterTrustManager trust = new ClusterTrustManager(ca, FuzzCorpus.CLUSTER, any -> true, () -> FuzzCorpus.TIME);
         try {
             trust.checkClientTrusted(new X509Certificate[] {certificate}, "UNKNOWN");
             assertArrayEquals(
@@ -221,9 +219,9 @@ final class Targets {
         return true;
     }
 
-    private Target.Reader netmaps() {
+    private FuzzTarget.InputParser netmapParser() {
         NetmapVerifier verifier =
-                new NetmapVerifier(Corpus.CLUSTER, () -> TrustBundle.of(authority), () -> Corpus.TIME);
+                new NetmapVerifier(FuzzCorpus.CLUSTER, () -> TrustBundle.of(ca), () -> FuzzCorpus.TIME);
         Netmap original = verifier.verify(new String(corpus.netmap().toArray(), StandardCharsets.UTF_8));
         return input -> {
             try {
@@ -235,20 +233,18 @@ final class Targets {
         };
     }
 
-    /**
-     * Reads deltas. Nothing but the genuine one leads anywhere, whatever else the line says, and it leads to one place.
-     */
-    private Target.Reader deltas() {
+    /** Returns the netmap delta parser. A delta that verifies must produce the same netmap as the original. */
+    private FuzzTarget.InputParser deltaParser() {
         NetmapVerifier verifier =
-                new NetmapVerifier(Corpus.CLUSTER, () -> TrustBundle.of(authority), () -> Corpus.TIME);
+                new NetmapVerifier(FuzzCorpus.CLUSTER, () -> TrustBundle.of(ca), () -> FuzzCorpus.TIME);
         String base = new String(corpus.netmap().toArray(), StandardCharsets.UTF_8);
-        VerifiedNetmap have = verifier.verify(SignedNetmap.of(base), 1);
-        Netmap next = Netmap.of(Replay.of(later())).orElseThrow();
+        VerifiedNetmap current = verifier.verify(SignedNetmap.of(base), 1);
+        Netmap next = Netmap.of(Replay.of(laterState())).orElseThrow();
         return input -> {
             String line = new String(input, StandardCharsets.UTF_8);
             var unused = new SignedNetmap(base, List.of(line)).claimed();
             try {
-                assertEquals(next, verifier.follow(have, line, 1).netmap());
+                assertEquals(next, verifier.follow(current, line, 1).netmap());
                 return true;
             } catch (CryptoException e) {
                 return false;
@@ -266,8 +262,8 @@ final class Targets {
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("fd00::1")), 51820, 51821),
                 null,
                 corpus.request());
-        JoinAnswer answer = new JoinAnswer(
-                Corpus.CLUSTER,
+        JoinAnswer response = new JoinAnswer(
+                FuzzCorpus.CLUSTER,
                 state.find(NodeId.of(3)).orElseThrow(),
                 corpus.certificate(),
                 List.of(new CaCertificate(2, corpus.authority(), corpus.authority())),
@@ -292,8 +288,8 @@ final class Targets {
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta = NetmapDelta.between(
                 DigestedNetmap.of(netmap),
-                DigestedNetmap.of(Netmap.of(Replay.of(later())).orElseThrow()));
-        for (Object value : List.of(request, answer, heartbeat, netmap, delta)) {
+                DigestedNetmap.of(Netmap.of(Replay.of(laterState())).orElseThrow()));
+        for (Object value : List.of(request, response, heartbeat, netmap, delta)) {
             wire.add(Json.mapper().writeValueAsBytes(value));
         }
         return wire;
@@ -308,17 +304,17 @@ final class Targets {
                 Object value = Json.mapper().readValue(input, type);
                 accepted |= value != null;
                 if (value instanceof NetmapDelta delta) {
-                    // A node does the same with what a manager signed, be it sensible or not.
+                    // A node applies any delta that a manager has signed, even a nonsensical one.
                     var unused = before.apply(delta);
                 }
             } catch (JacksonException e) {
-                // This is the documented refusal.
+                // This is the documented exception for invalid input.
             }
         }
         return accepted;
     }
 
-    /** Returns every kind of command, those of the golden files and those that mean something in this state. */
+    /** Returns envelopes for the golden commands and for commands that are valid in this state. */
     private List<byte[]> envelopes() {
         List<byte[]> envelopes = golden("command");
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
@@ -344,8 +340,11 @@ final class Targets {
         return envelopes;
     }
 
-    /** Lets the machine decide whatever can be decoded; what it refuses changes nothing but audit and request table. */
-    private boolean envelope(byte[] input) {
+    /**
+     * Applies any decodable envelope to the state machine. A rejection may change only the audit log and the request
+     * table.
+     */
+    private boolean acceptsEnvelope(byte[] input) {
         Envelope envelope;
         try {
             envelope = StateCodec.decodeEnvelope(input);
@@ -356,7 +355,7 @@ final class Targets {
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         State after = result.state();
         if (result.outcome() instanceof Outcome.Rejected) {
-            assertSameBut(after);
+            assertOnlyBookkeepingChanged(after);
             return false;
         }
         byte[] snapshot = StateCodec.encode(after);
@@ -364,12 +363,12 @@ final class Targets {
         return true;
     }
 
-    private void assertSameBut(State after) {
+    private void assertOnlyBookkeepingChanged(State after) {
         assertEquals(state, States.asIfUnasked(after, state));
         assertSame(state.nodes(), after.nodes());
     }
 
-    private static boolean outcome(byte[] input) {
+    private static boolean acceptsOutcome(byte[] input) {
         try {
             StateCodec.encode(StateCodec.decodeOutcome(input));
             return true;
@@ -385,7 +384,7 @@ final class Targets {
                 StateCodec.encode(state()));
     }
 
-    private static boolean snapshot(byte[] input) {
+    private static boolean acceptsSnapshot(byte[] input) {
         try {
             StateCodec.decodeState(input);
             return true;
@@ -401,10 +400,10 @@ final class Targets {
     }
 
     private static byte[] backup() {
-        return Backup.seal(state(), sealer(), Corpus.TIME);
+        return Backup.seal(state(), sealer(), FuzzCorpus.TIME);
     }
 
-    private Target.Reader backups() {
+    private FuzzTarget.InputParser backupParser() {
         Sealer sealer = sealer();
         return input -> {
             try {
@@ -433,8 +432,8 @@ final class Targets {
                 utf8("wgfop.o-0000000000007." + "A".repeat(43)));
     }
 
-    /** Reads what is short and written by people: values of the API, and credentials. */
-    private static boolean text(byte[] input) {
+    /** Parses short user-supplied strings: API values and credentials. */
+    private static boolean acceptsText(byte[] input) {
         String text = new String(input, StandardCharsets.UTF_8);
         boolean accepted = OperatorCredential.parse(text).isPresent();
         List<Function<String, Object>> parsers = List.of(
@@ -453,7 +452,7 @@ final class Targets {
             try {
                 accepted |= parser.apply(text) != null;
             } catch (IllegalArgumentException e) {
-                // This is the documented refusal.
+                // This is the documented exception for invalid input.
             }
         }
         return accepted;
