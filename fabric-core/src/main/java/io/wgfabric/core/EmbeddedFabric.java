@@ -14,8 +14,8 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RefusalLedger;
@@ -95,7 +95,7 @@ public final class EmbeddedFabric implements AutoCloseable {
      * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
      * @throws LogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
      */
-    public static EmbeddedFabric open(Log log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
+    public static EmbeddedFabric open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
         try {
             if (needsBootstrap(fabric)) {
@@ -118,8 +118,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             try {
                 return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
             } catch (CompletionException e) {
-                boolean noQuorum =
-                        e.getCause() instanceof LogException logException && logException.isWithoutMajority();
+                boolean noQuorum = e.getCause() instanceof LogException logException && logException.isNoQuorum();
                 if (!noQuorum || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
                     throw unwrap(e);
                 }

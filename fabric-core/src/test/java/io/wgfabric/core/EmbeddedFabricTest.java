@@ -28,7 +28,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.Conductor;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -345,7 +345,7 @@ class EmbeddedFabricTest {
         assertTrue(fabric.fabric().view().node(online.node().id()).isPresent());
     }
 
-    private Log log() {
+    private ReplicatedLog log() {
         return ((ReplicatedFabric) fabric.fabric()).log();
     }
 

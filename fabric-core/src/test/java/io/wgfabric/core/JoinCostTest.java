@@ -34,7 +34,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -99,9 +99,11 @@ class JoinCostTest {
         fabric.close();
     }
 
-    private Log countingLog(Log log) {
-        return (Log) Proxy.newProxyInstance(
-                Log.class.getClassLoader(), new Class<?>[] {Log.class}, (proxy, method, arguments) -> {
+    private ReplicatedLog countingLog(ReplicatedLog log) {
+        return (ReplicatedLog) Proxy.newProxyInstance(
+                ReplicatedLog.class.getClassLoader(),
+                new Class<?>[] {ReplicatedLog.class},
+                (proxy, method, arguments) -> {
                     if (method.getName().equals("append")) {
                         commands++;
                         commandBytes += ((byte[]) arguments[0]).length;

@@ -1,12 +1,12 @@
 package io.wgfabric.jgroups;
 
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.jgroups.net.Transport;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.Member;
@@ -36,7 +36,7 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Log} of a cluster of managers: Raft over JGroups.
+ * The {@link ReplicatedLog} of a cluster of managers: Raft over JGroups.
  *
  * <p>The first member ever is started with {@link Builder#bootstrap()}. Every other one starts empty, as a learner: the
  * leader sends it log and snapshots, and {@link #addVoter} gives it a vote. After that a member takes everything from
@@ -47,9 +47,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Continuations of the returned stages run on a thread of the log's; they must not block.
  */
-public final class JGroupsLog implements Log {
+public final class JGroupsLog implements ReplicatedLog {
     private final Member member;
-    private volatile LogMeter meter = LogMeter.NONE;
+    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
     private JGroupsLog(Member member) {
         this.member = member;
@@ -84,7 +84,7 @@ public final class JGroupsLog implements Log {
     public CompletionStage<byte[]> append(byte[] command, Duration timeout) {
         long began = System.nanoTime();
         CompletableFuture<byte[]> answer = member.append(command, timeout);
-        var unused = answer.thenRun(() -> meter.decided(System.nanoTime() - began));
+        var unused = answer.thenRun(() -> meter.commandApplied(System.nanoTime() - began));
         return answer;
     }
 
@@ -99,12 +99,12 @@ public final class JGroupsLog implements Log {
     }
 
     @Override
-    public long refusals() {
+    public long rejectedMessageCount() {
         return member.refusals();
     }
 
     @Override
-    public void measure(LogMeter newMeter) {
+    public void setMetricsListener(LogMetricsListener newMeter) {
         meter = newMeter;
         member.measure(newMeter);
     }
@@ -359,7 +359,7 @@ public final class JGroupsLog implements Log {
             return this;
         }
 
-        /** Makes the log, and touches neither disk nor network; {@link Log#start} does. */
+        /** Makes the log, and touches neither disk nor network; {@link ReplicatedLog#start} does. */
         public JGroupsLog build() {
             InetSocketAddress address = Objects.requireNonNull(bind, "bind");
             if (address.isUnresolved() || (advertised != null && advertised.isUnresolved())) {

@@ -62,7 +62,7 @@ class ImpersonationTest {
                     }
                 });
             }
-            assertEquals(1, a.log().refusals());
+            assertEquals(1, a.log().rejectedMessageCount());
         }
     }
 

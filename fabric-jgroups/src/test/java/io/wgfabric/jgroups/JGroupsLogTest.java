@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,9 +69,9 @@ class JGroupsLogTest {
     void whatTheDiskTakesIsHeard() throws Exception {
         Cluster.Node a = cluster.first("a");
         List<String> heard = new CopyOnWriteArrayList<>();
-        a.log().measure(new LogMeter() {
+        a.log().setMetricsListener(new LogMetricsListener() {
             @Override
-            public void written(int entries, long nanos) {
+            public void entriesWritten(int entries, long nanos) {
                 heard.add("wrote " + entries + (nanos > 0 ? " in time" : " in none"));
             }
 
@@ -86,7 +86,7 @@ class JGroupsLogTest {
             }
 
             @Override
-            public void decided(long nanos) {
+            public void commandApplied(long nanos) {
                 heard.add("decided" + (nanos > 0 ? " in time" : " in none"));
             }
         });

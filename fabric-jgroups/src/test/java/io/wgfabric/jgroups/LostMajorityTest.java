@@ -57,8 +57,8 @@ class LostMajorityTest {
             }
             CompletableFuture<Void> read = a.barrier(TIMEOUT).toCompletableFuture();
             CompletableFuture<byte[]> waiting = waitsForALeader(a);
-            assertTrue(failure(read).isWithoutMajority(), "a read is in nobody's doubt");
-            assertTrue(failure(waiting).isWithoutMajority());
+            assertTrue(failure(read).isNoQuorum(), "a read is in nobody's doubt");
+            assertTrue(failure(waiting).isNoQuorum());
             long refused = millisSince(cut);
             long asked = System.nanoTime();
             LogException atOnce = failure(append(a, "now"));

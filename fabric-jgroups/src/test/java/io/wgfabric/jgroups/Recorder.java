@@ -62,7 +62,7 @@ public final class Recorder implements Replica {
     }
 
     @Override
-    public synchronized void halted(Throwable cause) {
+    public synchronized void onHalt(Throwable cause) {
         halted = cause;
     }
 

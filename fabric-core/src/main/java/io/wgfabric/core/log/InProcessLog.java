@@ -10,10 +10,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log of one member in memory, for tests and for applications that need no second process and no disk. Commands are
- * applied on the caller's thread.
+ * A single-member, in-memory log for tests and for applications that need neither replication nor persistence. Commands
+ * are applied on the caller's thread.
  */
-public final class InProcessLog implements Log {
+public final class InProcessLog implements ReplicatedLog {
     private static final String SELF = "self";
 
     private @Nullable Replica replica;
@@ -30,16 +30,16 @@ public final class InProcessLog implements Log {
         if (closed || replica == null) {
             return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "the log is closed"));
         }
-        if (command.length > MAX_COMMAND) {
+        if (command.length > MAX_COMMAND_BYTES) {
             return CompletableFuture.failedFuture(
-                    new LogException(Outcome.NOT_APPLIED, "a command has at most " + MAX_COMMAND + " bytes"));
+                    new LogException(Outcome.NOT_APPLIED, "a command has at most " + MAX_COMMAND_BYTES + " bytes"));
         }
         try {
             index++;
             return CompletableFuture.completedFuture(replica.apply(index, command));
         } catch (RuntimeException e) {
             closed = true;
-            replica.halted(e);
+            replica.onHalt(e);
             return CompletableFuture.failedFuture(new LogException(Outcome.UNKNOWN, "the replica stopped", e));
         }
     }
@@ -59,32 +59,32 @@ public final class InProcessLog implements Log {
 
     @Override
     public void onStatusChange(Runnable listener) {
-        // The status of a single member never changes while it is open.
+        // The status of a single-member log never changes while it is open.
     }
 
     @Override
     public CompletionStage<Void> addVoter(String memberId, Duration timeout) {
-        return refuseMembers();
+        return rejectMembershipChange();
     }
 
     @Override
     public CompletionStage<Void> removeVoter(String memberId, Duration timeout) {
-        return refuseMembers();
+        return rejectMembershipChange();
     }
 
-    private static CompletionStage<Void> refuseMembers() {
+    private static CompletionStage<Void> rejectMembershipChange() {
         return CompletableFuture.failedFuture(
                 new LogException(Outcome.NOT_APPLIED, "a log within one process has one member"));
     }
 
     @Override
     public void broadcast(byte[] datagram) {
-        // There is no other member.
+        // There are no other members.
     }
 
     @Override
     public void onBroadcast(BiConsumer<String, byte[]> listener) {
-        // There is no other member.
+        // There are no other members.
     }
 
     @Override

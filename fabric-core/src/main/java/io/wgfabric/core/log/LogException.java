@@ -3,23 +3,23 @@ package io.wgfabric.core.log;
 import io.wgfabric.api.UnavailableException;
 import org.jspecify.annotations.Nullable;
 
-/** A log could not do what was asked. The message is one line for an operator. */
+/** Thrown when an operation on the replicated log fails. The message is one line, suitable for operators. */
 public final class LogException extends UnavailableException {
     private static final long serialVersionUID = 1L;
 
-    /** The knowledge of whether the command was applied. */
+    /** Whether the failed command may have been applied. */
     public enum Outcome {
-        /** The command was not and will not be applied; a repeat is safe. */
+        /** The command was not applied and never will be; it is safe to retry. */
         NOT_APPLIED,
-        /** The command may be applied later, or was; send it again under the same request id. */
+        /** The command may have been applied or may be applied later; retry with the same request ID. */
         UNKNOWN
     }
 
-    private final boolean withoutMajority;
+    private final boolean noQuorum;
 
-    private LogException(Outcome outcome, String message, @Nullable Throwable cause, boolean withoutMajority) {
+    private LogException(Outcome outcome, String message, @Nullable Throwable cause, boolean noQuorum) {
         super(message, outcome == Outcome.UNKNOWN, cause);
-        this.withoutMajority = withoutMajority;
+        this.noQuorum = noQuorum;
     }
 
     public LogException(Outcome outcome, String message, @Nullable Throwable cause) {
@@ -31,10 +31,10 @@ public final class LogException extends UnavailableException {
     }
 
     /**
-     * Makes the exception for a command that was refused at once, since no leader has been known for longer than an
-     * election takes: nothing was applied.
+     * Creates the exception for a command that was rejected immediately, and not applied, because no leader has been
+     * known for longer than an election takes.
      */
-    public static LogException noMajority(String message) {
+    public static LogException noQuorum(String message) {
         return new LogException(Outcome.NOT_APPLIED, message, null, true);
     }
 
@@ -42,8 +42,8 @@ public final class LogException extends UnavailableException {
         return isInDoubt() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
     }
 
-    /** Whether the command was refused since there is no majority, so that to repeat it soon is no use. */
-    public boolean isWithoutMajority() {
-        return withoutMajority;
+    /** Returns whether the command was rejected for lack of a quorum, in which case an immediate retry is pointless. */
+    public boolean isNoQuorum() {
+        return noQuorum;
     }
 }

@@ -5,16 +5,16 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a log at one moment, as a member knows it.
+ * One member's view of the Raft status at a point in time.
  *
- * @param self this member's id
- * @param role the role of this member
- * @param leader the leader of the current term, where one is known
+ * @param self this member's ID
+ * @param role this member's role
+ * @param leader the leader of the current term, if known
  * @param term the current term
  * @param commitIndex the last index known to be committed
- * @param appliedIndex the last index applied here
- * @param voters the members of the current configuration
- * @param connected the members that this one sees on the network, itself included: a hint, never a quorum
+ * @param appliedIndex the last index applied locally
+ * @param voters the voters in the current configuration
+ * @param connected the members reachable from this one, including itself; only a hint, never proof of a quorum
  */
 public record LogStatus(
         String self,
@@ -26,14 +26,14 @@ public record LogStatus(
         SortedSet<String> voters,
         Set<String> connected) {
 
-    /** The role of a member in its current term. */
+    /** A member's Raft role in the current term. */
     public enum Role {
         LEADER,
         FOLLOWER,
         CANDIDATE,
-        /** A learner receives the log and has no vote. */
+        /** A member that receives the log but does not vote. */
         LEARNER,
-        /** The member was stopped by an error or by {@link Log#close}. */
+        /** A member that was stopped by an error or by {@link ReplicatedLog#close}. */
         HALTED
     }
 

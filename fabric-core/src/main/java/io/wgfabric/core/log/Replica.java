@@ -3,42 +3,42 @@ package io.wgfabric.core.log;
 import java.util.function.Supplier;
 
 /**
- * A replica is a deterministic state machine that gets its commands from a {@link Log}. It is called by one thread at a
- * time, in the order of the log.
+ * A deterministic state machine driven by a {@link ReplicatedLog}. It is called by one thread at a time, in log order.
  */
 public interface Replica {
 
     /**
-     * Applies one committed command and answers it. It must give the same answer and the same state on every member. An
-     * exception means that this replica cannot go on: the log halts it, and never skips the command.
+     * Applies a committed command and returns its result. The result and the new state must be identical on every
+     * member. If this method throws, the log halts the replica rather than skipping the command.
      *
-     * @param index the command's position in the log; grows, not always by one
+     * @param index the command's log index; increasing, but not necessarily consecutive
      */
     byte[] apply(long index, byte[] command);
 
     /**
-     * Returns what the leader stores of a command that another member proposes. Any thread may call it, at any time.
+     * Validates a command that another member proposes and returns the bytes that the leader appends. May be called
+     * from any thread at any time.
      *
-     * @param member the member that proposes it, by the credential of its connection
-     * @throws RuntimeException if no replica could apply it: then it is dropped
+     * @param member the proposer, as authenticated by its connection
+     * @throws RuntimeException if no replica could apply the command, which is then dropped
      */
-    default byte[] proposed(String member, byte[] command) {
+    default byte[] onProposal(String member, byte[] command) {
         return command;
     }
 
     /**
-     * Returns the whole state as it is now, in bytes that {@link #restore} takes. Called between commands, so it sees
-     * no half state. The bytes are asked for once, by another thread, while more commands are applied: what takes long
-     * belongs into the supplier, and what the next command changes does not.
+     * Captures the current state in the format that {@link #restore} accepts. Called between commands. The supplier is
+     * invoked once, on another thread, while further commands are applied: it should do the slow work, but must not
+     * read mutable state.
      */
     Supplier<byte[]> snapshot();
 
-    /** Replaces the whole state. */
+    /** Replaces the entire state with a snapshot. */
     void restore(byte[] snapshot);
 
     /**
-     * Tells that the log cannot go on (disk error, damaged entry, a throwing {@link #apply}); nothing more will be
-     * applied.
+     * Called when the log stops permanently because of a disk error, a corrupt entry or an exception from
+     * {@link #apply}.
      */
-    void halted(Throwable cause);
+    void onHalt(Throwable cause);
 }

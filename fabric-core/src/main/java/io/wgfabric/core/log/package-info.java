@@ -1,4 +1,4 @@
-/** The port to a replicated log, and a log within one process. */
+/** The replicated log interface and an in-memory implementation. */
 @NullMarked
 package io.wgfabric.core.log;
 

@@ -20,8 +20,8 @@ import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.Token;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.netmap.NetmapViews;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
@@ -90,7 +90,7 @@ public final class Conductor {
     private static final Logger LOGGER = System.getLogger(Conductor.class.getName());
 
     private final Fabric fabric;
-    private final Log log;
+    private final ReplicatedLog log;
     private final Presence presence;
     private final InstantSource clock;
     private final Map<NodeId, Watched> watched = new HashMap<>();
@@ -129,7 +129,7 @@ public final class Conductor {
      * @param presence its clock measures how long something takes
      * @param clock the clock by which commands are decided
      */
-    public Conductor(Fabric fabric, Log log, Presence presence, InstantSource clock) {
+    public Conductor(Fabric fabric, ReplicatedLog log, Presence presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
         this.presence = presence;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.presence;
 
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -74,7 +74,7 @@ public final class ClusterClock implements InstantSource {
      * @param own the clock of this machine
      * @param steady a clock that is never set
      */
-    public ClusterClock(InstantSource own, InstantSource steady, Log log) {
+    public ClusterClock(InstantSource own, InstantSource steady, ReplicatedLog log) {
         this(own, steady, log::status, log::broadcast);
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.core.presence;
 
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
@@ -279,7 +279,7 @@ public final class Presence {
     }
 
     /** Tells the other managers what was heard since the last time; a manager that has just begun asks them for all. */
-    public void tell(Log log) {
+    public void tell(ReplicatedLog log) {
         Instant now = clock.instant();
         if (!wasTold && Duration.between(born, now).compareTo(OFFLINE_AFTER) < 0) {
             log.broadcast(encode(List.of()));
@@ -307,7 +307,7 @@ public final class Presence {
         tellPairs(log, now);
     }
 
-    private void tellPairs(Log log, Instant now) {
+    private void tellPairs(ReplicatedLog log, Instant now) {
         List<ToldPairs> batch = new ArrayList<>();
         for (NodeId node : List.copyOf(untoldPairs.keySet())) {
             SaidPairs said = untoldPairs.remove(node);

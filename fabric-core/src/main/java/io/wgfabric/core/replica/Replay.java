@@ -45,7 +45,7 @@ public final class Replay implements Replica {
     }
 
     @Override
-    public void halted(Throwable cause) {
+    public void onHalt(Throwable cause) {
         throw new IllegalStateException("nothing runs here", cause);
     }
 }

@@ -15,9 +15,9 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.presence.SteadyClock;
 import io.wgfabric.core.state.CommandRegistry;
@@ -53,7 +53,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fabric on a {@link Log}: encodes commands, applies what the log commits to one immutable {@link State}, and tells
+ * A fabric on a {@link ReplicatedLog}: encodes commands, applies what the log commits to one immutable {@link State}, and tells
  * watchers. Thread-safe.
  */
 public final class ReplicatedFabric implements Fabric {
@@ -62,7 +62,7 @@ public final class ReplicatedFabric implements Fabric {
 
     private static final Logger LOGGER = System.getLogger(ReplicatedFabric.class.getName());
 
-    private final Log log;
+    private final ReplicatedLog log;
     private final ClusterClock clock;
     private final int supportedLevel;
     private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
@@ -89,7 +89,7 @@ public final class ReplicatedFabric implements Fabric {
     private volatile boolean closed;
     private volatile BiConsumer<String, byte[]> datagrams = (sender, datagram) -> {};
 
-    private ReplicatedFabric(Log log, InstantSource clock, int supportedLevel) {
+    private ReplicatedFabric(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
         this.clock = new ClusterClock(clock, new SteadyClock(clock), log);
         this.supportedLevel = supportedLevel;
@@ -114,7 +114,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /** Starts the log and returns once what it has stored is applied. The fabric closes the log. */
-    public static ReplicatedFabric open(Log log, InstantSource clock) {
+    public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock) {
         return open(log, clock, Levels.NEWEST);
     }
 
@@ -123,7 +123,7 @@ public final class ReplicatedFabric implements Fabric {
      *
      * @throws io.wgfabric.core.log.LogException if what is stored has a higher level; the message says what to do
      */
-    public static ReplicatedFabric open(Log log, InstantSource clock, int supportedLevel) {
+    public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         ReplicatedFabric fabric = new ReplicatedFabric(log, clock, supportedLevel);
         log.onBroadcast(fabric::told);
         log.start(fabric.new Applier());
@@ -165,7 +165,7 @@ public final class ReplicatedFabric implements Fabric {
         }
     }
 
-    public Log log() {
+    public ReplicatedLog log() {
         return log;
     }
 
@@ -392,7 +392,7 @@ public final class ReplicatedFabric implements Fabric {
          * the audit chain nor halt all replicas.
          */
         @Override
-        public byte[] proposed(String member, byte[] command) {
+        public byte[] onProposal(String member, byte[] command) {
             Envelope envelope = StateCodec.decodeEnvelope(command);
             return !isAt(Levels.FAIR) || member.equals(envelope.manager())
                     ? command
@@ -427,7 +427,7 @@ public final class ReplicatedFabric implements Fabric {
         }
 
         @Override
-        public void halted(Throwable cause) {
+        public void onHalt(Throwable cause) {
             halted = cause;
             LOGGER.log(Level.ERROR, "this replica stopped: " + cause.getMessage(), cause);
         }

@@ -21,8 +21,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
@@ -57,10 +57,10 @@ class ConductorNodesTest {
     private int requests;
 
     /** Returns a log of which only the leadership is looked at. */
-    private Log log() {
-        return (Log) Proxy.newProxyInstance(
+    private ReplicatedLog log() {
+        return (ReplicatedLog) Proxy.newProxyInstance(
                 ConductorNodesTest.class.getClassLoader(),
-                new Class<?>[] {Log.class},
+                new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
                         new LogStatus(
@@ -176,8 +176,10 @@ class ConductorNodesTest {
         pass(GRACE.minusSeconds(10));
         Presence other = new Presence(clock);
         other.heard(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-        other.tell((Log) Proxy.newProxyInstance(
-                ConductorNodesTest.class.getClassLoader(), new Class<?>[] {Log.class}, (proxy, method, arguments) -> {
+        other.tell((ReplicatedLog) Proxy.newProxyInstance(
+                ConductorNodesTest.class.getClassLoader(),
+                new Class<?>[] {ReplicatedLog.class},
+                (proxy, method, arguments) -> {
                     presence.told("other", (byte[]) arguments[0]);
                     return null;
                 }));

@@ -9,8 +9,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
@@ -40,10 +40,10 @@ class ConductorTest {
     private int requests;
 
     /** Returns a leader's log, of which only the quorum is real. */
-    private Log log() {
-        return (Log) Proxy.newProxyInstance(
+    private ReplicatedLog log() {
+        return (ReplicatedLog) Proxy.newProxyInstance(
                 ConductorTest.class.getClassLoader(),
-                new Class<?>[] {Log.class},
+                new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
                         new LogStatus(

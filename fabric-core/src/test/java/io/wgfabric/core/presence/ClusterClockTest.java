@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,8 +37,8 @@ class ClusterClockTest {
             ahead.put(id, Duration.ZERO);
             LogStatus status = new LogStatus(id, LogStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
             InProcessLog rest = new InProcessLog();
-            Log log = (Log) Proxy.newProxyInstance(
-                    getClass().getClassLoader(), new Class<?>[] {Log.class}, (proxy, method, arguments) -> {
+            ReplicatedLog log = (ReplicatedLog) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, method, arguments) -> {
                         if (method.getName().equals("broadcast")) {
                             tell(id, (byte[]) arguments[0]);
                             return null;

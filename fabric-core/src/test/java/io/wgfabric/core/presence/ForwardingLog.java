@@ -1,15 +1,15 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** A log whose datagrams go to a test. */
-record ForwardingLog(Log log, Consumer<byte[]> datagrams) implements Log {
+record ForwardingLog(ReplicatedLog log, Consumer<byte[]> datagrams) implements ReplicatedLog {
     @Override
     public void start(Replica replica) {
         log.start(replica);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Instant;
@@ -109,7 +109,7 @@ class PairTableTest {
         Presence hears = new Presence(() -> now);
         Presence told = new Presence(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
-        Log log = new ForwardingLog(new InProcessLog(), sent::add);
+        ReplicatedLog log = new ForwardingLog(new InProcessLog(), sent::add);
         hears.heard(TWO, heartbeat());
         hears.heard(ONE, heartbeat(PairReport.direct(TWO, 7L), PairReport.direct(NodeId.of(77), 7L)));
         now = now.plusSeconds(2);
@@ -135,7 +135,7 @@ class PairTableTest {
         List<byte[]> sent = new ArrayList<>();
         hears.tell(new ForwardingLog(new InProcessLog(), sent::add));
 
-        assertTrue(sent.stream().allMatch(datagram -> datagram.length <= Log.MAX_DATAGRAM));
+        assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
         assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());
     }
 

@@ -1,11 +1,11 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.jgroups.net.Connections;
 import io.wgfabric.jgroups.net.Gate;
 import io.wgfabric.jgroups.net.Kind;
@@ -66,7 +66,7 @@ public final class Member implements Connections.Receiver {
     private final Crew crew;
     private final Object halting = new Object();
     private volatile @Nullable BiConsumer<String, byte[]> datagrams;
-    private volatile LogMeter meter = LogMeter.NONE;
+    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
     private volatile @Nullable Replica replica;
     private volatile @Nullable RaftLoop loop;
@@ -298,7 +298,7 @@ public final class Member implements Connections.Receiver {
         }
         byte[] command;
         try {
-            command = target.proposed(from, forward.command());
+            command = target.onProposal(from, forward.command());
         } catch (RuntimeException e) {
             gate.refused(from, "no replica could apply its command: " + e.getMessage());
             return;
@@ -363,7 +363,7 @@ public final class Member implements Connections.Receiver {
         crew.thread("disconnect", connections::close).start();
         Replica target = replica;
         if (target != null) {
-            crew.answer(() -> target.halted(cause));
+            crew.answer(() -> target.onHalt(cause));
         }
         crew.tellListeners();
     }
@@ -380,9 +380,10 @@ public final class Member implements Connections.Receiver {
     }
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {
-        if (command.length > Log.MAX_COMMAND) {
+        if (command.length > ReplicatedLog.MAX_COMMAND_BYTES) {
             return CompletableFuture.failedFuture(new LogException(
-                    Outcome.NOT_APPLIED, "a command of " + command.length + " bytes; at most " + Log.MAX_COMMAND));
+                    Outcome.NOT_APPLIED,
+                    "a command of " + command.length + " bytes; at most " + ReplicatedLog.MAX_COMMAND_BYTES));
         }
         return timed(requests.append(command, timeout));
     }
@@ -393,7 +394,7 @@ public final class Member implements Connections.Receiver {
     }
 
     /** Sets the meter that is told how long the disk takes, before the start or after it. */
-    public void measure(LogMeter newMeter) {
+    public void measure(LogMetricsListener newMeter) {
         meter = newMeter;
         WriteAheadLog disk = wal;
         if (disk != null) {
@@ -469,9 +470,9 @@ public final class Member implements Connections.Receiver {
     }
 
     public void broadcast(byte[] datagram) {
-        if (datagram.length > Log.MAX_DATAGRAM) {
+        if (datagram.length > ReplicatedLog.MAX_DATAGRAM_BYTES) {
             throw new IllegalArgumentException(
-                    "a datagram of " + datagram.length + " bytes; at most " + Log.MAX_DATAGRAM);
+                    "a datagram of " + datagram.length + " bytes; at most " + ReplicatedLog.MAX_DATAGRAM_BYTES);
         }
         Frame frame = new Frame.Datagram(datagram);
         for (String id : connections.connected()) {

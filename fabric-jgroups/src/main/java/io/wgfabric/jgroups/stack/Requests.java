@@ -129,7 +129,7 @@ public final class Requests {
             return CompletableFuture.failedFuture(halted(Outcome.NOT_APPLIED));
         }
         if (isWithoutMajority()) {
-            return CompletableFuture.failedFuture(LogException.noMajority(absence.get()));
+            return CompletableFuture.failedFuture(LogException.noQuorum(absence.get()));
         }
         if (pending.size() >= limit) {
             return CompletableFuture.failedFuture(
@@ -197,7 +197,7 @@ public final class Requests {
             return CompletableFuture.failedFuture(halted(Outcome.NOT_APPLIED));
         }
         if (isWithoutMajority()) {
-            return CompletableFuture.failedFuture(LogException.noMajority(absence.get()));
+            return CompletableFuture.failedFuture(LogException.noQuorum(absence.get()));
         }
         Question question;
         try {
@@ -356,7 +356,7 @@ public final class Requests {
     }
 
     private void refuseUnsent() {
-        LogException refusal = LogException.noMajority(absence.get());
+        LogException refusal = LogException.noQuorum(absence.get());
         pending.forEach((request, one) -> {
             boolean unsent;
             synchronized (one) {

@@ -56,7 +56,7 @@ public final class StateMachineReplica implements Replica {
     }
 
     @Override
-    public void halted(Throwable cause) {
+    public void onHalt(Throwable cause) {
         LOG.log(
                 System.Logger.Level.ERROR,
                 "nothing more is applied to {0}",

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public final class SnapshotFiles {
     public record Stored(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
     private final Disk disk;
-    private volatile LogMeter meter = LogMeter.NONE;
+    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
     private volatile @Nullable Stored newest;
     private volatile @Nullable Stored kept;
     /** The snapshot whose state was read as a whole and matched its checksum. */
@@ -47,7 +47,7 @@ public final class SnapshotFiles {
         return disk + "/" + file;
     }
 
-    void measure(LogMeter newMeter) {
+    void measure(LogMetricsListener newMeter) {
         meter = newMeter;
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Effects;
 import io.wgfabric.jgroups.raft.Entry;
@@ -26,7 +26,7 @@ public final class WriteAheadLog implements Closeable {
     private final VoteFile votes;
     private final SegmentLog log;
     private final SnapshotFiles snapshots;
-    private volatile LogMeter meter = LogMeter.NONE;
+    private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
     private WriteAheadLog(Disk disk, String owner, long segmentBytes) throws IOException {
         this.disk = disk;
@@ -183,11 +183,11 @@ public final class WriteAheadLog implements Closeable {
     public void append(List<Entry> entries, long commit) throws IOException {
         long began = System.nanoTime();
         log.append(entries, commit);
-        meter.written(entries.size(), System.nanoTime() - began);
+        meter.entriesWritten(entries.size(), System.nanoTime() - began);
     }
 
     /** Sets the meter that is told how long the disk takes. */
-    public void measure(LogMeter newMeter) {
+    public void measure(LogMetricsListener newMeter) {
         meter = newMeter;
         snapshots.measure(newMeter);
     }

@@ -156,7 +156,7 @@ final class WritingMember {
         }
 
         @Override
-        public void halted(Throwable cause) {
+        public void onHalt(Throwable cause) {
             cause.printStackTrace();
         }
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.raft.Message;
@@ -71,7 +71,7 @@ class ApplierTest {
         }
 
         @Override
-        public void halted(Throwable cause) {
+        public void onHalt(Throwable cause) {
             throw new IllegalStateException(cause);
         }
     };
@@ -159,9 +159,9 @@ class ApplierTest {
         }
     }
 
-    private record FailuresOnly(AtomicInteger failures) implements LogMeter {
+    private record FailuresOnly(AtomicInteger failures) implements LogMetricsListener {
         @Override
-        public void written(int entries, long nanos) {}
+        public void entriesWritten(int entries, long nanos) {}
 
         @Override
         public void snapshotWritten(long nanos) {}
@@ -172,7 +172,7 @@ class ApplierTest {
         }
 
         @Override
-        public void decided(long nanos) {}
+        public void commandApplied(long nanos) {}
     }
 
     @Test

@@ -218,11 +218,11 @@ class RequestsTest {
         assertFalse(command.isDone() || read.isDone() || change.isDone());
         pass(1);
         for (CompletableFuture<?> refused : List.of(command, read, change)) {
-            assertTrue(failure(refused).isWithoutMajority());
+            assertTrue(failure(refused).isNoQuorum());
             assertSame(Outcome.NOT_APPLIED, failure(refused).outcome());
         }
         assertEquals("nobody answers", failure(requests.append(COMMAND, LONG)).getMessage());
-        assertTrue(failure(requests.ask(Question.Kind.READ, "", LONG)).isWithoutMajority());
+        assertTrue(failure(requests.ask(Question.Kind.READ, "", LONG)).isNoQuorum());
         leader(3, "a");
         assertFalse(requests.append(COMMAND, LONG).isDone(), "somebody leads again");
         assertEquals(1, sent.size(), "what was refused is not sent later");
@@ -252,7 +252,7 @@ class RequestsTest {
         leader(4, null);
         pass(0);
         pass(7999);
-        assertTrue(failure(read).isWithoutMajority());
+        assertTrue(failure(read).isNoQuorum());
         assertFalse(command.isDone() || change.isDone());
         pass(1);
         assertSame(Outcome.UNKNOWN, failure(command).outcome());

@@ -3,12 +3,12 @@ package io.wgfabric.manager.rest;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.wgfabric.core.log.LogMeter;
+import io.wgfabric.core.log.LogMetricsListener;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Measures for Prometheus how long the log's work takes; most of it is waiting for disks. */
-final class DiskMetrics implements LogMeter {
+final class DiskMetrics implements LogMetricsListener {
     /**
      * The steps by which durations are counted. A leader sends a heartbeat every 60 ms, so 100 ms is long for one
      * write.
@@ -52,7 +52,7 @@ final class DiskMetrics implements LogMeter {
     }
 
     @Override
-    public void written(int count, long nanos) {
+    public void entriesWritten(int count, long nanos) {
         entries.increment(count);
         writes.record(nanos, TimeUnit.NANOSECONDS);
     }
@@ -68,7 +68,7 @@ final class DiskMetrics implements LogMeter {
     }
 
     @Override
-    public void decided(long nanos) {
+    public void commandApplied(long nanos) {
         decisions.record(nanos, TimeUnit.NANOSECONDS);
     }
 }

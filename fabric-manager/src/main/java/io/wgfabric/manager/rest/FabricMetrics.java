@@ -75,7 +75,7 @@ final class FabricMetrics implements AutoCloseable {
         FunctionCounter.builder(
                         "fabric.replication.refusals",
                         core,
-                        c -> c.fabric().log().refusals())
+                        c -> c.fabric().log().rejectedMessageCount())
                 .description("Messages of managers that were dropped, because who sent them may not")
                 .register(registry);
         gauge(
@@ -124,7 +124,7 @@ final class FabricMetrics implements AutoCloseable {
                 "fabric.raft.snapshot.bytes",
                 "Size of the newest snapshot on this manager's disk",
                 c -> c.fabric().log().snapshotBytes());
-        core.fabric().log().measure(new DiskMetrics(registry));
+        core.fabric().log().setMetricsListener(new DiskMetrics(registry));
         fanOut = Timer.builder("fabric.fan.out")
                 .description("From the announcement of a change until one node was sent all of it")
                 .serviceLevelObjectives(OBJECTIVES)

@@ -134,7 +134,7 @@ public record Problem(
     }
 
     private static Problem of(LogException failed) {
-        if (failed.isWithoutMajority()) {
+        if (failed.isNoQuorum()) {
             return of(503, NO_MAJORITY, failed.getMessage() + "; if they are lost for good: fabric server recover");
         }
         String message = failed.getMessage() == null ? "" : ": " + failed.getMessage();

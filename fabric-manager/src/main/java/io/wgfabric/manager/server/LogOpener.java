@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeId;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.jgroups.JGroupsLog;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -56,10 +56,10 @@ public interface LogOpener {
             Predicate<InetAddress> sources) {}
 
     /** Opens a log, which is not started yet. */
-    Log open(Place place);
+    ReplicatedLog open(Place place);
 
     /** Opens the real log: Raft over JGroups. */
-    static Log jgroups(Place place) {
+    static ReplicatedLog jgroups(Place place) {
         return build(builder(place), place);
     }
 
@@ -87,7 +87,7 @@ public interface LogOpener {
                 .sources(place.sources());
     }
 
-    private static Log build(JGroupsLog.Builder builder, Place place) {
+    private static ReplicatedLog build(JGroupsLog.Builder builder, Place place) {
         Integer entries = Integer.getInteger(SNAPSHOT_ENTRIES);
         if (entries != null) {
             builder.snapshotEvery(entries, SNAPSHOT_BYTES, entries / 10);

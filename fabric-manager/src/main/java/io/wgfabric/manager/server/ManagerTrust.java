@@ -6,7 +6,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.log.Log;
+import io.wgfabric.core.log.ReplicatedLog;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * stays out. Thread-safe.
  */
 final class ManagerTrust implements Predicate<NodeIdentity> {
-    private volatile @Nullable Log log;
+    private volatile @Nullable ReplicatedLog log;
     private volatile @Nullable FabricView view;
 
     /** Decides by this state from now on. */
-    void update(Log newLog, FabricView newView) {
+    void update(ReplicatedLog newLog, FabricView newView) {
         log = newLog;
         view = newView;
     }
@@ -70,7 +70,7 @@ final class ManagerTrust implements Predicate<NodeIdentity> {
      * lag.
      */
     private boolean isUpToDate(@Nullable FabricView now) {
-        Log current = log;
+        ReplicatedLog current = log;
         return now != null
                 && current != null
                 && now.cluster().isPresent()

@@ -23,8 +23,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
 import java.lang.reflect.Proxy;
@@ -98,11 +98,11 @@ class ManagerTrustTest {
     }
 
     /** Returns a fake log that has only a role. */
-    private static Log log(LogStatus.Role role) {
+    private static ReplicatedLog log(LogStatus.Role role) {
         LogStatus status = new LogStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
-        return (Log) Proxy.newProxyInstance(
+        return (ReplicatedLog) Proxy.newProxyInstance(
                 ManagerTrustTest.class.getClassLoader(),
-                new Class<?>[] {Log.class},
+                new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> status);
     }
 

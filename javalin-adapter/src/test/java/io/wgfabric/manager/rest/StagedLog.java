@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.log.Log;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,14 +13,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A real log whose status and end a test can fake. */
-public final class StagedLog implements Log {
-    private final Log log;
+public final class StagedLog implements ReplicatedLog {
+    private final ReplicatedLog log;
     private volatile UnaryOperator<LogStatus> staging = UnaryOperator.identity();
     private volatile @Nullable Replica replica;
     private volatile @Nullable LogException refusal;
     private final AtomicInteger refusals = new AtomicInteger();
 
-    public StagedLog(Log log) {
+    public StagedLog(ReplicatedLog log) {
         this.log = log;
     }
 
@@ -55,7 +55,7 @@ public final class StagedLog implements Log {
     /** Makes the log answer from now on as if it had found no leader for a long time. */
     public void loseMajority(String message) {
         loseLeader();
-        refusal = LogException.noMajority(message);
+        refusal = LogException.noQuorum(message);
     }
 
     /** Ends the loss of the leader or majority. */
@@ -83,7 +83,7 @@ public final class StagedLog implements Log {
         if (told == null) {
             throw new IllegalStateException("this log was not started");
         }
-        told.halted(cause);
+        told.onHalt(cause);
     }
 
     @Override

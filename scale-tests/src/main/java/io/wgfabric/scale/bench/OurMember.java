@@ -40,7 +40,7 @@ public final class OurMember {
         }
 
         @Override
-        public void halted(Throwable cause) {
+        public void onHalt(Throwable cause) {
             Runtime.getRuntime().halt(1);
         }
 

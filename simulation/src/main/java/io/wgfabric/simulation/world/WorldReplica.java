@@ -15,7 +15,7 @@ interface WorldReplica extends Replica {
     }
 
     @Override
-    default void halted(Throwable cause) {
+    default void onHalt(Throwable cause) {
         // the world sees the cause first
     }
 }

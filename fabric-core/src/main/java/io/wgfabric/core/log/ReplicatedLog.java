@@ -1,0 +1,100 @@
+package io.wgfabric.core.log;
+
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+
+/**
+ * A replicated command log: every member applies the same commands in the same order.
+ *
+ * <p>Thread-safe. Only {@link #start} and {@link #close} block on the network.
+ */
+public interface ReplicatedLog extends AutoCloseable {
+
+    /**
+     * Restores the replica from the latest snapshot, replays later committed entries and starts participating in the
+     * cluster. Returns once the local log has been read; there may be no leader yet.
+     *
+     * @throws LogException if the stored log is corrupt or belongs to another member; the message explains the fix
+     */
+    void start(Replica replica);
+
+    /**
+     * Appends a command through the leader and completes with the result of {@link Replica#apply} once the command is
+     * durable on a quorum and applied locally.
+     *
+     * <p>The stage always completes within the timeout. On failure, {@link LogException#outcome()} reports whether the
+     * command may still be applied. Commands must be idempotent.
+     *
+     * <p>The call waits during an election. If the quorum has been unreachable for longer, it fails immediately
+     * ({@link LogException#isNoQuorum()}), as do {@link #barrier}, {@link #addVoter} and {@link #removeVoter}. A
+     * command in flight to a leader that loses its quorum times out with an unknown outcome, unless a new leader
+     * commits it first.
+     */
+    CompletionStage<byte[]> append(byte[] command, Duration timeout);
+
+    /**
+     * Completes once every command acknowledged anywhere before this call has been applied locally, as confirmed by a
+     * quorum in the current term (ReadIndex, Raft dissertation section 6.4). A subsequent read is linearizable.
+     */
+    CompletionStage<Void> barrier(Duration timeout);
+
+    /** Returns this member's view of the Raft status, which may be stale. */
+    LogStatus status();
+
+    /**
+     * Registers a listener for changes of leader, role, term or membership. It runs on a log thread and must not block.
+     */
+    void onStatusChange(Runnable listener);
+
+    /**
+     * Promotes a learner to voter once it has caught up; does nothing if it is already a voter. May be called on any
+     * member. Only one membership change runs at a time.
+     */
+    CompletionStage<Void> addVoter(String memberId, Duration timeout);
+
+    /**
+     * Removes a voter; does nothing if the member is not a voter. A leader that removes itself transfers leadership
+     * first.
+     */
+    CompletionStage<Void> removeVoter(String memberId, Duration timeout);
+
+    /**
+     * Sends a datagram of at most {@value #MAX_DATAGRAM_BYTES} bytes to all other connected members, unordered and best
+     * effort. Datagrams carry heartbeat gossip and clock readings, so the cluster time stops if a multi-member log
+     * never delivers any.
+     */
+    void broadcast(byte[] datagram);
+
+    /** Sets the listener that receives the sender's member ID and the payload of each datagram. It must not block. */
+    void onBroadcast(BiConsumer<String, byte[]> listener);
+
+    /**
+     * Returns the number of messages dropped since startup because their sender was not authorized; 0 if no other party
+     * can send any.
+     */
+    default long rejectedMessageCount() {
+        return 0;
+    }
+
+    /** Sets the listener for latency measurements. A log without a disk never calls it. */
+    default void setMetricsListener(LogMetricsListener listener) {}
+
+    /** Returns the size of this member's latest snapshot on disk in bytes, or 0 if there is none. */
+    default long snapshotBytes() {
+        return 0;
+    }
+
+    /** Takes a snapshot of the replica and compacts the log up to it. */
+    CompletionStage<Void> snapshot();
+
+    /** Stops the log, first transferring leadership if this member is the leader. Idempotent. */
+    @Override
+    void close();
+
+    /** The maximum size of a {@link #broadcast} datagram, in bytes. */
+    int MAX_DATAGRAM_BYTES = 1 << 20;
+
+    /** The maximum size of a command passed to {@link #append}, in bytes. */
+    int MAX_COMMAND_BYTES = 1 << 20;
+}
