@@ -21,7 +21,7 @@ import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.manager.Failover;
+import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -262,7 +262,10 @@ public final class Agent implements AutoCloseable {
                 pace.begin();
                 Duration pause = reconcileOnce();
                 Netmap.Member self = hearing.self();
-                pace.await(self != null && self.isGateway() ? Pace.shorter(pause, Failover.HEARTBEAT) : pause);
+                pace.await(
+                        self != null && self.isGateway()
+                                ? Pace.shorter(pause, FailoverPlanner.HEARTBEAT_INTERVAL)
+                                : pause);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

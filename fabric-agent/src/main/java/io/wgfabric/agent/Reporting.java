@@ -13,7 +13,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.manager.Failover;
+import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.Presence;
@@ -298,7 +298,7 @@ final class Reporting {
             LOGGER.log(Level.WARNING, "heartbeat failed", e);
         }
         if (duty != null) {
-            again(Failover.HEARTBEAT);
+            again(FailoverPlanner.HEARTBEAT_INTERVAL);
         }
     }
 

@@ -22,7 +22,7 @@ import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.DeviceRules;
@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
 public final class DeviceAdmission {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
-    private final RefusalLedger rejections;
+    private final RejectionAggregator rejections;
     private final Presence presence;
     private final Function<FabricView, Bytes> sealingKey;
 
@@ -69,7 +69,7 @@ public final class DeviceAdmission {
     public DeviceAdmission(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
-            RefusalLedger rejections,
+            RejectionAggregator rejections,
             Presence presence,
             Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;

@@ -18,7 +18,7 @@ import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
@@ -38,7 +38,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RefusalLedger rejections;
+    private final RejectionAggregator rejections;
     private final TokenIssuer tokens;
     private final NodeAdmission admission;
 
@@ -50,7 +50,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RefusalLedger rejections,
+            RejectionAggregator rejections,
             NodeAdmission admission) {
         this.fabric = fabric;
         this.keyring = keyring;
@@ -63,9 +63,9 @@ public final class EmbeddedFabric implements AutoCloseable {
     private static EmbeddedFabric of(ReplicatedFabric fabric, Bytes sealingKey) {
         Sealer sealer = new Sealer(sealingKey.toArray());
         ClusterKeyring keyring =
-                ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
+                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RefusalLedger rejections = new RefusalLedger();
+        RejectionAggregator rejections = new RejectionAggregator();
         return new EmbeddedFabric(
                 fabric,
                 keyring,
@@ -211,10 +211,10 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     /**
-     * Returns the counters of requests that were rejected before they became commands. {@link RefusalLedger#flush}
-     * writes them to the audit log.
+     * Returns the counters of requests that were rejected before they became commands.
+     * {@link RejectionAggregator#flush} writes them to the audit log.
      */
-    public RefusalLedger rejections() {
+    public RejectionAggregator rejections() {
         return rejections;
     }
 

@@ -23,7 +23,7 @@ import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -62,7 +62,7 @@ public final class NodeAdmission {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
-    private final RefusalLedger rejections;
+    private final RejectionAggregator rejections;
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
     private final Predicate<NodeId> isOffline;
@@ -75,7 +75,7 @@ public final class NodeAdmission {
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             NetmapPublisher netmaps,
-            RefusalLedger rejections,
+            RejectionAggregator rejections,
             Function<FabricView, Bytes> sealingKey,
             InstantSource clock,
             Predicate<NodeId> isOffline) {
@@ -187,7 +187,7 @@ public final class NodeAdmission {
     }
 
     private CompletionStage<JoinAnswer> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
-        if (rejections.isNamed(Objects.requireNonNull(command.token()))) {
+        if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
             return commit(actor, requestId, command, tlsKey);
         }
         return fabric.rehearse(actor, requestId, command).thenCompose(dryRun -> {
@@ -204,12 +204,12 @@ public final class NodeAdmission {
         Revision submittedAt = fabric.view().revision();
         // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
         // is admitted.
-        Bytes certificate = keyring.authority().issueEncoded(tlsKey, identity, clock.instant());
+        Bytes certificate = keyring.ca().issueEncoded(tlsKey, identity, clock.instant());
         return fabric.submitWithOthers(actor, requestId, command)
                 .thenApplyAsync(
                         outcome -> {
                             if (outcome instanceof Outcome.Rejected && command.token() != null) {
-                                rejections.named(command.token());
+                                rejections.recordAudited(command.token());
                             }
                             Revision joinedAt = outcome.orThrow().revision();
                             // A retry returns the revision of the original join, and a netmap of that revision would be
@@ -248,7 +248,7 @@ public final class NodeAdmission {
                         "this node joined and was removed or quarantined since; ask the operator")));
         SignedNetmap netmap = node.isPending()
                 ? null
-                : netmaps.since(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)
+                : netmaps.atLeast(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)
                         .orElseThrow()
                         .signed();
         boolean manager = node.role() == Role.MGMT;
@@ -264,7 +264,7 @@ public final class NodeAdmission {
                 keyring.cluster(),
                 node,
                 certificate,
-                keyring.authorities().entries(),
+                keyring.trustBundle().entries(),
                 netmap == null ? null : netmap.base(),
                 netmap == null || netmap.deltas().isEmpty() ? null : netmap.deltas(),
                 manager ? sealingKey.apply(view) : null,

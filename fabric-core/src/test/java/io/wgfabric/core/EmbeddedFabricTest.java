@@ -29,7 +29,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.manager.Conductor;
+import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.Presence;
@@ -100,7 +100,7 @@ class EmbeddedFabricTest {
     }
 
     private NetmapVerifier verifier() {
-        return new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::authorities, InstantSource.system());
+        return new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, InstantSource.system());
     }
 
     @Test
@@ -186,7 +186,7 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
@@ -195,7 +195,7 @@ class EmbeddedFabricTest {
 
         presence.heard(a.node().id(), convergedAt(fabric.fabric().view().revision()));
         controller.tick();
-        now[0] = now[0].plus(Conductor.LINGER);
+        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "one node has not moved its pairs yet");
 
@@ -211,14 +211,14 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "who was not heard of may still be there");
-        now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
+        now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
         convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
@@ -228,7 +228,7 @@ class EmbeddedFabricTest {
     void rotationIgnoresTunnelsToSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         Presence presence = new Presence(() -> now[0]);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
         presence.heard(b.node().id(), convergedAt(Revision.ZERO));
@@ -250,7 +250,7 @@ class EmbeddedFabricTest {
                 null);
         heartbeatAndTick(presence, controller, now, a, waiting);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "it is only just away");
-        now[0] = now[0].plus(Conductor.LEFT_BEHIND_AFTER);
+        now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
         heartbeatAndTick(presence, controller, now, a, waiting);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
@@ -260,7 +260,7 @@ class EmbeddedFabricTest {
     void rotationWaitsOnlyOnceForStraggler() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         Presence presence = new Presence(() -> now[0]);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, () -> now[0]);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
@@ -268,11 +268,11 @@ class EmbeddedFabricTest {
         presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
-        now[0] = now[0].plus(Conductor.PHASE_LIMIT);
+        now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
         presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(presence, controller, now, a);
         controller.tick();
-        now[0] = now[0].plus(Conductor.LINGER);
+        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
 
@@ -283,10 +283,10 @@ class EmbeddedFabricTest {
     }
 
     private static void heartbeatAndTick(
-            Presence presence, Conductor controller, Instant[] now, JoinAnswer node, Heartbeat heartbeat) {
+            Presence presence, LeaderController controller, Instant[] now, JoinAnswer node, Heartbeat heartbeat) {
         presence.heard(node.node().id(), heartbeat);
         controller.tick();
-        now[0] = now[0].plus(Conductor.LINGER);
+        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
     }
 
@@ -295,7 +295,7 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
@@ -309,11 +309,11 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now[0] = now[0].plus(Conductor.PHASE_LIMIT);
+        now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
         presence.heard(a.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
@@ -324,7 +324,7 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
         Presence presence = new Presence(clock);
-        Conductor controller = new Conductor(fabric.fabric(), log(), presence, clock);
+        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         TokenIssuer.IssuedToken token = fabric.tokens()
                 .issue(
                         APPLICATION,
@@ -358,12 +358,12 @@ class EmbeddedFabricTest {
         return rotation.phase();
     }
 
-    private void convergeAndTick(Presence presence, Conductor controller, Instant[] now, JoinAnswer... nodes) {
+    private void convergeAndTick(Presence presence, LeaderController controller, Instant[] now, JoinAnswer... nodes) {
         for (JoinAnswer node : nodes) {
             presence.heard(node.node().id(), convergedAt(fabric.fabric().view().revision()));
         }
         controller.tick();
-        now[0] = now[0].plus(Conductor.LINGER);
+        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
     }
 

@@ -159,7 +159,7 @@ class JoinCostTest {
             join();
         }
         NetmapVerifier verifier =
-                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::authorities, InstantSource.system());
+                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, InstantSource.system());
         VerifiedNetmap verified = verifier.verify(published().signed(), 1);
         int commandsBefore = commands;
         long commandBytesBefore = commandBytes;
@@ -266,10 +266,10 @@ class JoinCostTest {
         FabricView current = fabric.fabric().view();
         assertSame(
                 published,
-                fabric.netmaps().since(earlier.stateVersion(), current, node).orElseThrow());
+                fabric.netmaps().atLeast(earlier.stateVersion(), current, node).orElseThrow());
         assertNotSame(
                 published,
-                fabric.netmaps().since(current.stateVersion(), current, node).orElseThrow());
+                fabric.netmaps().atLeast(current.stateVersion(), current, node).orElseThrow());
     }
 
     /** Also prints the measurements for the table in docs/POLICY.md. */

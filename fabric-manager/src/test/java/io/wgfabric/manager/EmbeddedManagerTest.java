@@ -163,7 +163,7 @@ class EmbeddedManagerTest {
                 .certificate(new ReloadableKeyManager(pair.getPrivate(), own, TrustBundle.of(own))));
         ClusterKeyring keyring = manager.ready().join().keyring();
         ClusterTrustManager trust =
-                new ClusterTrustManager(keyring::authorities, keyring.cluster(), any -> true, InstantSource.system());
+                new ClusterTrustManager(keyring::trustBundle, keyring.cluster(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setCertificateEntry("own", own);

@@ -74,7 +74,7 @@ public final class TestPeer {
     public Optional<Netmap> netmap(EmbeddedFabric fabric) {
         FabricView view = fabric.fabric().view();
         NetmapVerifier verifier =
-                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::authorities, view::time);
+                new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, view::time);
         return view.node(name)
                 .filter(Node::isActive)
                 .flatMap(node -> fabric.netmaps().signed(view, node.id()))

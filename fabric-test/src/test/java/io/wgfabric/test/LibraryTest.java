@@ -194,7 +194,7 @@ class LibraryTest {
         assertEquals(
                 List.of(box),
                 fabric.fabric().view().nodes().stream().map(Node::id).toList());
-        assertTrue(fabric.rejections().waiting() > 0);
+        assertTrue(fabric.rejections().pendingCount() > 0);
 
         Actor namesake = Actor.application(box.text());
         assertThrows(

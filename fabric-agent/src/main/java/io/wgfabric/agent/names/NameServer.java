@@ -4,7 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class NameServer implements AutoCloseable {
     private final DatagramSocket datagrams = new DatagramSocket(null);
     private final ServerSocket streams = new ServerSocket();
     private final Semaphore connections = new Semaphore(MAX_CONNECTIONS);
-    private final SourceLimit limit = new SourceLimit(System::nanoTime, BURST_OF_A_NODE, PER_SECOND_OF_A_NODE);
+    private final RateLimiter limit = new RateLimiter(System::nanoTime, BURST_OF_A_NODE, PER_SECOND_OF_A_NODE);
     private final List<Thread> listeners;
     private @Nullable Resolver resolver;
 
@@ -150,7 +150,7 @@ public final class NameServer implements AutoCloseable {
         byte[] bytes = from.bytes();
         return (isShared(netmap) || (netmap.isHubbed() && netmap.spoke() == null))
                 && netmap.pools().stream().anyMatch(pool -> pool.contains(from))
-                && limit.take(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
+                && limit.tryAcquire(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
                         .toString());
     }
 

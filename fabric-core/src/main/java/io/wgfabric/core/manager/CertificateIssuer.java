@@ -16,8 +16,8 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 
 /**
- * Issues members the certificates that follow those of their join: for the same key, so nothing of the state changes,
- * and any manager issues them without asking the others. Thread-safe.
+ * Renews node certificates. The key stays the same and the state does not change, so any manager can do this without a
+ * quorum. Thread-safe.
  */
 public final class CertificateIssuer {
     private final ClusterKeyring keyring;
@@ -29,33 +29,35 @@ public final class CertificateIssuer {
     }
 
     /**
+     * Issues a new certificate for a node's existing key.
+     *
      * @param node a member that is not quarantined
-     * @param registered the key of its genuine certificate, which TLS has proved it to have
-     * @param request PKCS #10 in DER
-     * @throws RejectedException if the request is for another key, or none
+     * @param currentKey the key in the node's verified certificate; TLS has proved possession of it
+     * @param csr the DER-encoded PKCS #10 CSR
+     * @throws RejectedException if the CSR is malformed or for a different key
      */
-    public CertificateAnswer renew(Node node, PublicKey registered, Bytes request) {
+    public CertificateAnswer renew(Node node, PublicKey currentKey, Bytes csr) {
         PublicKey subject;
         try {
-            subject = CertificateAuthority.verifyCsr(request);
+            subject = CertificateAuthority.verifyCsr(csr);
         } catch (CryptoException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
-        if (!MessageDigest.isEqual(subject.getEncoded(), registered.getEncoded())) {
+        if (!MessageDigest.isEqual(subject.getEncoded(), currentKey.getEncoded())) {
             throw invalid("a certificate is renewed for the key that it is for; a node with another key joins again");
         }
         return new CertificateAnswer(
                 Certificates.encode(issue(keyring, node, subject, clock)),
-                keyring.authorities().entries());
+                keyring.trustBundle().entries());
     }
 
     private static RejectedException invalid(String message) {
         return new RejectedException(new Rejection(Reason.INVALID, message));
     }
 
-    /** Issues a certificate for a member, to a caller that has the keyring. */
+    /** Issues a node certificate directly, for callers that hold the keyring. */
     public static X509Certificate issue(ClusterKeyring keyring, Node node, PublicKey subject, InstantSource clock) {
-        return keyring.authority()
+        return keyring.ca()
                 .issueNode(subject, new NodeIdentity(keyring.cluster(), node.role(), node.id()), clock.instant());
     }
 }

@@ -40,67 +40,66 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The private keys of the cluster, decrypted: those of the authority, of join tokens and of configurations. Every
- * manager that has the sealing key opens the same ones from the replicated state. Follows their rotation if it is
- * opened on a fabric. Thread-safe.
+ * The cluster's decrypted private keys: the CA key, the join token key and the netmap signing key. Any manager with the
+ * sealing key can unseal them from the replicated state. A keyring created by {@link #tracking} tracks key rotations.
+ * Thread-safe.
  */
 public final class ClusterKeyring {
-    private static final String AUTHORITY_KEY = SigningRules.nameOf(SigningKeyType.AUTHORITY, 1);
+    private static final String CA_KEY = SigningRules.nameOf(SigningKeyType.AUTHORITY, 1);
     private static final String TOKEN_KEY = SigningRules.nameOf(SigningKeyType.TOKEN, 1);
-    private static final String CONFIG_KEY = SigningRules.nameOf(SigningKeyType.CONFIG, 1);
+    private static final String NETMAP_KEY = SigningRules.nameOf(SigningKeyType.CONFIG, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
-    /** The signing keys as they are at one time, decrypted. */
-    private record Signing(
-            SigningKeyGenerations token,
-            SigningKeyGenerations config,
-            SigningKeyGenerations certifying,
+    /** The decrypted signing keys at one point in time. */
+    private record UnsealedKeys(
+            SigningKeyGenerations tokenKeys,
+            SigningKeyGenerations netmapKeys,
+            SigningKeyGenerations caKeys,
             JoinTokenCodec tokens,
             NetmapSigner signer,
-            CertificateAuthority authority) {}
+            CertificateAuthority ca) {}
 
-    /** The authorities that are believed at one time; no secret is opened to know them. */
-    private record Believed(SigningKeyGenerations certifying, TrustBundle authorities) {}
+    /** The trust bundle at one point in time; building it needs no secrets. */
+    private record TrustState(SigningKeyGenerations caKeys, TrustBundle trustBundle) {}
 
     private final ClusterId cluster;
-    private final Duration nodeLife;
+    private final Duration nodeCertLifetime;
     private final Supplier<FabricView> views;
     private final Function<FabricView, Sealer> sealers;
-    private volatile Signing signing;
-    private volatile Believed believed;
+    private volatile UnsealedKeys unsealed;
+    private volatile TrustState trust;
 
     private ClusterKeyring(
             ClusterId cluster,
-            Duration nodeLife,
+            Duration nodeCertLifetime,
             Supplier<FabricView> views,
             Function<FabricView, Sealer> sealers,
-            Believed believed,
-            Signing signing) {
+            TrustState trust,
+            UnsealedKeys unsealed) {
         this.cluster = cluster;
-        this.nodeLife = nodeLife;
+        this.nodeCertLifetime = nodeCertLifetime;
         this.views = views;
         this.sealers = sealers;
-        this.believed = believed;
-        this.signing = signing;
+        this.trust = trust;
+        this.unsealed = unsealed;
     }
 
-    /** Makes the first command of a new cluster, with keys that nobody else has. */
+    /** Creates the bootstrap command for a new cluster, with newly generated keys. */
     public static BootstrapCluster bootstrap(
             ClusterId cluster, List<Prefix> pools, Sealer sealer, Operator admin, Instant now) {
-        KeyPair authorityPair = KeyPairs.generateP256();
+        KeyPair caPair = KeyPairs.generateP256();
         KeyPair tokenPair = KeyPairs.generateEd25519();
-        KeyPair configPair = KeyPairs.generateEd25519();
-        CertificateAuthority authority = CertificateAuthority.create(cluster, authorityPair, now);
-        X509Certificate signer = authority.issueNetmapSigner(cluster, 1, configPair.getPublic(), now);
+        KeyPair netmapPair = KeyPairs.generateEd25519();
+        CertificateAuthority ca = CertificateAuthority.create(cluster, caPair, now);
+        X509Certificate signer = ca.issueNetmapSigner(cluster, 1, netmapPair.getPublic(), now);
         TreeMap<String, Bytes> secrets = new TreeMap<>();
-        seal(secrets, sealer, AUTHORITY_KEY, authorityPair);
+        seal(secrets, sealer, CA_KEY, caPair);
         seal(secrets, sealer, TOKEN_KEY, tokenPair);
-        seal(secrets, sealer, CONFIG_KEY, configPair);
+        seal(secrets, sealer, NETMAP_KEY, netmapPair);
         TreeMap<String, Bytes> publicKeys = new TreeMap<>();
         publicKeys.put(TOKEN_KEY, Bytes.of(tokenPair.getPublic().getEncoded()));
-        publicKeys.put(CONFIG_KEY, Certificates.encode(signer));
-        return new BootstrapCluster(
-                cluster, pools, Certificates.encode(authority.certificate()), secrets, publicKeys, admin);
+        publicKeys.put(NETMAP_KEY, Certificates.encode(signer));
+        return new BootstrapCluster(cluster, pools, Certificates.encode(ca.certificate()), secrets, publicKeys, admin);
     }
 
     private static void seal(Map<String, Bytes> secrets, Sealer sealer, String name, KeyPair pair) {
@@ -109,81 +108,82 @@ public final class ClusterKeyring {
         Arrays.fill(encoded, (byte) 0);
     }
 
-    /** @throws CryptoException if the sealing key is not this cluster's, or there is no cluster yet */
+    /** @throws CryptoException if the sealing key is wrong or the cluster is not bootstrapped */
     public static ClusterKeyring open(FabricView view, Sealer sealer) {
         return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** @param nodeLife how long the certificates of nodes are valid */
-    public static ClusterKeyring open(FabricView view, Sealer sealer, Duration nodeLife) {
-        return follow(() -> view, newest -> sealer, nodeLife);
+    /** @param nodeCertLifetime the lifetime of node certificates */
+    public static ClusterKeyring open(FabricView view, Sealer sealer, Duration nodeCertLifetime) {
+        return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
     /**
-     * Opens the present keys, and later those that follow them.
+     * Creates a keyring that unseals the current keys and tracks later rotations.
      *
-     * @param views gives the newest state
-     * @param sealers gives the sealer that opens the secrets of a state
+     * @param views supplies the latest view
+     * @param sealers returns the sealer for a view
      */
-    public static ClusterKeyring follow(
-            Supplier<FabricView> views, Function<FabricView, Sealer> sealers, Duration nodeLife) {
+    public static ClusterKeyring tracking(
+            Supplier<FabricView> views, Function<FabricView, Sealer> sealers, Duration nodeCertLifetime) {
         FabricView view = views.get();
         Sealer sealer = sealers.apply(view);
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
-        Believed believed = believed(view);
+        TrustState trust = loadTrust(view);
         return new ClusterKeyring(
                 cluster.id(),
-                nodeLife,
+                nodeCertLifetime,
                 views,
                 sealers,
-                believed,
-                signing(cluster.id(), believed, nodeLife, view, sealer));
+                trust,
+                unsealKeys(cluster.id(), trust, nodeCertLifetime, view, sealer));
     }
 
-    private static Believed believed(FabricView view) {
-        return new Believed(
+    private static TrustState loadTrust(FabricView view) {
+        return new TrustState(
                 view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.authorities(view)));
     }
 
-    private static Signing signing(
-            ClusterId cluster, Believed believed, Duration nodeLife, FabricView view, Sealer sealer) {
-        SigningKeyGenerations token = view.signingKeyGenerations(SigningKeyType.TOKEN);
-        SigningKeyGenerations config = view.signingKeyGenerations(SigningKeyType.CONFIG);
-        List<PublicKey> verifying = new ArrayList<>();
-        for (int generation = token.newest(); generation >= token.oldest(); generation--) {
+    private static UnsealedKeys unsealKeys(
+            ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, Sealer sealer) {
+        SigningKeyGenerations tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
+        SigningKeyGenerations netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
+        List<PublicKey> verifyingKeys = new ArrayList<>();
+        for (int generation = tokenKeys.newest(); generation >= tokenKeys.oldest(); generation--) {
             String name = SigningRules.nameOf(SigningKeyType.TOKEN, generation);
-            verifying.add(KeyPairs.decodePublic("Ed25519", published(view, name).toArray()));
+            verifyingKeys.add(
+                    KeyPairs.decodePublic("Ed25519", publicKey(view, name).toArray()));
         }
-        String tokenKey = SigningRules.nameOf(SigningKeyType.TOKEN, token.used());
-        String configKey = SigningRules.nameOf(SigningKeyType.CONFIG, config.used());
-        String authorityKey = SigningRules.nameOf(
-                SigningKeyType.AUTHORITY, believed.certifying().used());
-        return new Signing(
-                token,
-                config,
-                believed.certifying(),
-                new JoinTokenCodec(cluster, privateKey(view, sealer, tokenKey, "Ed25519"), verifying),
+        String tokenKey = SigningRules.nameOf(SigningKeyType.TOKEN, tokenKeys.used());
+        String netmapKey = SigningRules.nameOf(SigningKeyType.CONFIG, netmapKeys.used());
+        String caKey =
+                SigningRules.nameOf(SigningKeyType.AUTHORITY, trust.caKeys().used());
+        return new UnsealedKeys(
+                tokenKeys,
+                netmapKeys,
+                trust.caKeys(),
+                new JoinTokenCodec(cluster, privateKey(view, sealer, tokenKey, "Ed25519"), verifyingKeys),
                 new NetmapSigner(
-                        privateKey(view, sealer, configKey, "Ed25519"),
-                        Certificates.decode(published(view, configKey)),
-                        believed.authorities()),
+                        privateKey(view, sealer, netmapKey, "Ed25519"),
+                        Certificates.decode(publicKey(view, netmapKey)),
+                        trust.trustBundle()),
                 new CertificateAuthority(
-                        believed.authorities().activeCa(), privateKey(view, sealer, authorityKey, "EC"), nodeLife));
+                        trust.trustBundle().activeCa(), privateKey(view, sealer, caKey, "EC"), nodeCertLifetime));
     }
 
-    /** Returns the keys of the newest state; those of before while the newest cannot be opened. */
-    private Signing newest() {
+    /** Returns the keys of the latest view, or the previous keys while the latest cannot be unsealed. */
+    private UnsealedKeys currentKeys() {
         FabricView view = views.get();
-        Signing current = signing;
-        if (isOf(view, current)) {
+        UnsealedKeys current = unsealed;
+        if (isCurrent(view, current)) {
             return current;
         }
         synchronized (this) {
-            current = signing;
-            if (!isOf(view, current)) {
+            current = unsealed;
+            if (!isCurrent(view, current)) {
                 try {
-                    current = signing(cluster, believed(view), nodeLife, view, sealers.apply(view));
-                    signing = current;
+                    current = unsealKeys(cluster, loadTrust(view), nodeCertLifetime, view, sealers.apply(view));
+                    unsealed = current;
                 } catch (CryptoException e) {
                     LOGGER.log(Level.WARNING, "the newest signing keys cannot be opened: {0}", e.getMessage());
                 }
@@ -192,24 +192,24 @@ public final class ClusterKeyring {
         }
     }
 
-    private static boolean isOf(FabricView view, Signing signing) {
-        return signing.token().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
-                && signing.config().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
-                && signing.certifying().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
+    private static boolean isCurrent(FabricView view, UnsealedKeys unsealed) {
+        return unsealed.tokenKeys().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
+                && unsealed.netmapKeys().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
+                && unsealed.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
     }
 
-    private static Bytes published(FabricView view, String name) {
+    private static Bytes publicKey(FabricView view, String name) {
         return view.publicKey(name).orElseThrow(() -> new CryptoException("the state has no key '" + name + "'"));
     }
 
     private static PrivateKey privateKey(FabricView view, Sealer sealer, String name, String algorithm) {
         Bytes sealed = view.sealedSecret(name)
                 .orElseThrow(() -> new CryptoException("the state has no secret '" + name + "'"));
-        byte[] opened = sealer.unseal(name, sealed);
+        byte[] plaintext = sealer.unseal(name, sealed);
         try {
-            return KeyPairs.decodePrivate(algorithm, opened);
+            return KeyPairs.decodePrivate(algorithm, plaintext);
         } finally {
-            Arrays.fill(opened, (byte) 0);
+            Arrays.fill(plaintext, (byte) 0);
         }
     }
 
@@ -217,36 +217,36 @@ public final class ClusterKeyring {
         return cluster;
     }
 
-    /** Returns the authority that issues certificates now. */
-    public CertificateAuthority authority() {
-        return newest().authority();
+    /** Returns the CA that currently issues certificates. */
+    public CertificateAuthority ca() {
+        return currentKeys().ca();
     }
 
-    /** Returns the authorities that are believed now; the same object until that changes. */
-    public TrustBundle authorities() {
+    /** Returns the current trust bundle. The same instance is returned until the bundle changes. */
+    public TrustBundle trustBundle() {
         FabricView view = views.get();
-        Believed current = believed;
-        if (!current.certifying().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
-            current = believed(view);
-            believed = current;
+        TrustState current = trust;
+        if (!current.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
+            current = loadTrust(view);
+            trust = current;
         }
-        return current.authorities();
+        return current.trustBundle();
     }
 
-    /** Returns the pin of the authority that issues now. */
+    /** Returns the pin of the active CA. */
     public Bytes pin() {
-        return CaPin.of(authority().certificate());
+        return CaPin.of(ca().certificate());
     }
 
     public JoinTokenCodec tokens() {
-        return newest().tokens();
+        return currentKeys().tokens();
     }
 
     public NetmapSigner signer() {
-        return newest().signer();
+        return currentKeys().signer();
     }
 
-    /** Makes a backup of this state, to be opened with the sealing key alone. */
+    /** Creates a backup of a state that only the sealing key can decrypt. */
     public byte[] backup(State state, Instant now) {
         return Backup.seal(state, sealers.apply(Replay.of(state)), now);
     }

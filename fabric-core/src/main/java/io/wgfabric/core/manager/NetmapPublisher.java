@@ -15,144 +15,149 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs each change of the configuration once, however many nodes ask for it; in a hub topology once for the hubs, and
- * once for each spoke that it concerns. Thread-safe.
+ * Signs and caches netmaps, so that each change is signed once regardless of how many nodes request it. In a
+ * hub-and-spoke topology, a change is signed once for the hubs and once per affected spoke. Thread-safe.
  */
 public final class NetmapPublisher {
 
-    /** @param looked the newest state at which it was known to be what nodes see */
-    private record Newest(PublishedNetmap published, StateVersion looked) {}
+    /** @param checkedAt the latest state version at which the netmap was confirmed to be current */
+    private record CachedNetmap(PublishedNetmap published, StateVersion checkedAt) {}
 
     private final Supplier<NetmapSigner> signers;
-    private final Publication whole = new Publication(Netmap::of);
-    private final Map<NodeId, Publication> spokes = new ConcurrentHashMap<>();
-    private volatile @Nullable NetmapViews views;
+    private final NetmapCache shared = new NetmapCache(Netmap::of);
+    private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
+    private volatile @Nullable NetmapViews spokeNetmaps;
 
-    /** @param signers gives the signer of now */
+    /** @param signers supplies the current signer */
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
     }
 
     /**
-     * Returns what nodes that are no spokes see, at this view or at a later one; of an earlier revision, if nothing of
-     * it has changed since. It is the same object as before while there is no news. Empty before the cluster was
-     * bootstrapped.
+     * Returns the netmap shared by all non-spoke nodes as of this view or a later one, or empty before bootstrap. While
+     * the content is unchanged, the same instance is returned, with its earlier revision.
      */
     public Optional<PublishedNetmap> at(FabricView view) {
         return at(view, StateVersion.NONE);
     }
 
     /**
-     * Returns what nodes that are no spokes see, of no earlier revision than a node has seen unless the view is earlier
-     * too: another manager looks at other moments, and may have told the node of a change that was taken back.
+     * Returns the shared netmap at a version no older than the one a node has, unless the view itself is older.
+     * Managers sample the state at different times, so another manager may have sent the node a change that was later
+     * reverted.
      */
-    public Optional<PublishedNetmap> at(FabricView view, StateVersion seen) {
-        return view.cluster().map(cluster -> whole.at(view, seen));
+    public Optional<PublishedNetmap> at(FabricView view, StateVersion nodeVersion) {
+        return view.cluster().map(cluster -> shared.at(view, nodeVersion));
     }
 
-    /** Returns what one node sees, of no earlier revision than it has seen unless the view is earlier too. */
-    public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion seen) {
-        return view.cluster().map(cluster -> publication(view, node).at(view, seen));
+    /** Returns one node's netmap at a version no older than the one it has, unless the view itself is older. */
+    public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion nodeVersion) {
+        return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
     }
 
     /**
-     * Returns what a node sees, at the state {@code since} at which it joined or was looked at, or at any later one: so
-     * those who join together need all nodes to be looked at only once.
+     * Returns a node's netmap as of the given state version or any later one. Nodes that join concurrently can thus
+     * share one scan of the membership.
      */
-    public Optional<PublishedNetmap> since(StateVersion since, FabricView view, NodeId node) {
-        return view.cluster().map(cluster -> publication(view, node).since(since, view, StateVersion.NONE));
+    public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricView view, NodeId node) {
+        return view.cluster().map(cluster -> cacheFor(view, node).atLeast(minVersion, view, StateVersion.NONE));
     }
 
-    /** Returns one full configuration of what a node sees, in compact form. */
+    /** Returns a node's full netmap as a compact JWS. */
     public Optional<String> signed(FabricView view, NodeId node) {
-        return view.cluster().map(cluster -> publication(view, node).signed(view));
+        return view.cluster().map(cluster -> cacheFor(view, node).signed(view));
     }
 
-    /** Returns one full configuration of what nodes that are no spokes see, in compact form. */
+    /** Returns the full netmap shared by all non-spoke nodes as a compact JWS. */
     public Optional<String> signed(FabricView view) {
-        return view.cluster().map(cluster -> whole.signed(view));
+        return view.cluster().map(cluster -> shared.signed(view));
     }
 
-    private Publication publication(FabricView view, NodeId node) {
+    private NetmapCache cacheFor(FabricView view, NodeId node) {
         return NetmapViews.isSpoke(view, node)
                 ? spokes.computeIfAbsent(
-                        node, id -> new Publication(at -> Optional.of(views(at).of(id))))
-                : whole;
+                        node,
+                        id -> new NetmapCache(
+                                snapshot -> Optional.of(spokeNetmaps(snapshot).of(id))))
+                : shared;
     }
 
-    /** Forgets what was published for nodes that are no spokes any more. */
+    /** Evicts the cached netmaps of nodes that are no longer spokes. */
     public void retain(FabricView view) {
         spokes.keySet().removeIf(node -> !NetmapViews.isSpoke(view, node));
     }
 
-    /** Returns the views of a state; they are kept from one spoke to the next. */
-    private NetmapViews views(FabricView view) {
-        NetmapViews known = views;
-        if (known == null || !known.edition().equals(view.stateVersion())) {
-            known = NetmapViews.of(view);
-            views = known;
+    /** Returns the spoke netmap factory for a view, cached across spokes. */
+    private NetmapViews spokeNetmaps(FabricView view) {
+        NetmapViews cached = spokeNetmaps;
+        if (cached == null || !cached.edition().equals(view.stateVersion())) {
+            cached = NetmapViews.of(view);
+            spokeNetmaps = cached;
         }
-        return known;
+        return cached;
     }
 
-    /** The signed configuration that one kind of node sees. */
-    private final class Publication {
+    /** Caches the signed netmap of one audience: a single spoke or all other nodes. */
+    private final class NetmapCache {
         private final Function<FabricView, Optional<Netmap>> netmaps;
-        private volatile @Nullable Newest newest;
+        private volatile @Nullable CachedNetmap latest;
 
-        Publication(Function<FabricView, Optional<Netmap>> netmaps) {
+        NetmapCache(Function<FabricView, Optional<Netmap>> netmaps) {
             this.netmaps = netmaps;
         }
 
-        PublishedNetmap at(FabricView view, StateVersion seen) {
-            return since(view.stateVersion(), view, seen);
+        PublishedNetmap at(FabricView view, StateVersion nodeVersion) {
+            return atLeast(view.stateVersion(), view, nodeVersion);
         }
 
-        PublishedNetmap since(StateVersion since, FabricView view, StateVersion seen) {
-            Newest known = newest;
-            if (known == null || !serves(known, since, view, seen)) {
-                known = publish(since, view, seen);
+        PublishedNetmap atLeast(StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+            CachedNetmap cached = latest;
+            if (cached == null || !isUsable(cached, minVersion, view, nodeVersion)) {
+                cached = publish(minVersion, view, nodeVersion);
             }
-            return known.published();
+            return cached.published();
         }
 
-        private boolean serves(Newest known, StateVersion since, FabricView view, StateVersion seen) {
-            boolean early = known.published().edition().isBefore(seen)
-                    && !view.stateVersion().isBefore(seen);
-            return known.published().signer() == signers.get()
-                    && !known.looked().isBefore(since)
-                    && !early;
+        private boolean isUsable(
+                CachedNetmap cached, StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+            boolean behindNode = cached.published().edition().isBefore(nodeVersion)
+                    && !view.stateVersion().isBefore(nodeVersion);
+            return cached.published().signer() == signers.get()
+                    && !cached.checkedAt().isBefore(minVersion)
+                    && !behindNode;
         }
 
-        private synchronized Newest publish(StateVersion since, FabricView view, StateVersion seen) {
-            Newest known = newest;
+        private synchronized CachedNetmap publish(StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
+            CachedNetmap cached = latest;
             NetmapSigner signer = signers.get();
-            if (known == null) {
-                known = new Newest(
+            if (cached == null) {
+                cached = new CachedNetmap(
                         PublishedNetmap.begin(netmaps.apply(view).orElseThrow(), signer), view.stateVersion());
-            } else if (!serves(known, since, view, seen) && !view.stateVersion().isBefore(known.looked())) {
-                PublishedNetmap before = known.published();
-                Netmap fresh = netmaps.apply(view).orElseThrow();
-                boolean news = signer != before.signer() || !fresh.saysTheSameAs(before.netmap());
-                boolean early =
-                        before.edition().isBefore(seen) && !fresh.edition().isBefore(seen);
-                known = new Newest(news || early ? before.next(fresh, signer) : before, view.stateVersion());
+            } else if (!isUsable(cached, minVersion, view, nodeVersion)
+                    && !view.stateVersion().isBefore(cached.checkedAt())) {
+                PublishedNetmap previous = cached.published();
+                Netmap current = netmaps.apply(view).orElseThrow();
+                boolean changed = signer != previous.signer() || !current.saysTheSameAs(previous.netmap());
+                boolean behindNode = previous.edition().isBefore(nodeVersion)
+                        && !current.edition().isBefore(nodeVersion);
+                cached = new CachedNetmap(
+                        changed || behindNode ? previous.next(current, signer) : previous, view.stateVersion());
             }
-            newest = known;
-            return known;
+            latest = cached;
+            return cached;
         }
 
         String signed(FabricView view) {
-            return whole(at(view, StateVersion.NONE)).signed().base();
+            return compact(at(view, StateVersion.NONE)).signed().base();
         }
 
-        private synchronized PublishedNetmap whole(PublishedNetmap published) {
-            PublishedNetmap all = published.whole();
-            Newest known = newest;
-            if (known != null && known.published() == published) {
-                newest = new Newest(all, known.looked());
+        private synchronized PublishedNetmap compact(PublishedNetmap published) {
+            PublishedNetmap compacted = published.whole();
+            CachedNetmap cached = latest;
+            if (cached != null && cached.published() == published) {
+                latest = new CachedNetmap(compacted, cached.checkedAt());
             }
-            return all;
+            return compacted;
         }
     }
 }

@@ -30,29 +30,29 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Switches pre-shared keys on and off, and gives nodes those of their pairs. Thread-safe. */
+/** Enables and disables PSKs, and issues each node the PSKs for its pairs. Thread-safe. */
 public final class PresharedKeyIssuer {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey gives the key that opens the secrets of a view */
+    /** @param sealingKey returns the sealing key for a view */
     public PresharedKeyIssuer(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
 
     /**
-     * Switches pre-shared keys on or off. Completes with the state of those keys after that, or exceptionally with
-     * {@link io.wgfabric.api.RejectedException}. A repeat under the same request id makes no other secret.
+     * Enables or disables PSKs. Completes with the new PSK settings, or fails with
+     * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another secret.
      */
-    public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean on) {
-        return fabric.submitOrRecall(actor, request, view -> command(view, on))
-                .thenApply(outcome -> answered(outcome.orThrow(), on));
+    public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {
+        return fabric.submitOrRecall(actor, request, view -> command(view, enabled))
+                .thenApply(outcome -> resultOf(outcome.orThrow(), enabled));
     }
 
-    private static PresharedKeyState answered(Outcome.Accepted outcome, boolean on) {
+    private static PresharedKeyState resultOf(Outcome.Accepted outcome, boolean enabled) {
         for (Event event : outcome.events()) {
-            if (event instanceof Event.PresharedKeysSet set && set.keys().on() == on) {
+            if (event instanceof Event.PresharedKeysSet set && set.keys().on() == enabled) {
                 return set.keys();
             }
         }
@@ -63,34 +63,34 @@ public final class PresharedKeyIssuer {
         return view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
     }
 
-    private SetPresharedKeys command(FabricView view, boolean on) {
-        int newest = keys(view).generation();
-        if (!on) {
-            return new SetPresharedKeys(newest, 0, null);
+    private SetPresharedKeys command(FabricView view, boolean enabled) {
+        int latest = keys(view).generation();
+        if (!enabled) {
+            return new SetPresharedKeys(latest, 0, null);
         }
         byte[] secret = Sealer.generateKey();
-        byte[] opener = sealingKey.apply(view).toArray();
+        byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            Bytes sealed = new Sealer(opener).seal(PresharedKeyRules.nameOf(newest + 1), secret);
-            return new SetPresharedKeys(newest + 1, view.sealingKeyState().generation(), sealed);
+            Bytes sealed = new Sealer(sealingKeyBytes).seal(PresharedKeyRules.nameOf(latest + 1), secret);
+            return new SetPresharedKeys(latest + 1, view.sealingKeyState().generation(), sealed);
         } finally {
             Arrays.fill(secret, (byte) 0);
-            Arrays.fill(opener, (byte) 0);
+            Arrays.fill(sealingKeyBytes, (byte) 0);
         }
     }
 
     /**
-     * Returns the pre-shared keys of a node's pairs with active members; what this manager does not know (yet) is left
-     * out.
+     * Returns the PSKs for a node's pairs with active members. Pairs whose peer or generation this manager does not
+     * know yet are omitted.
      *
-     * @throws CryptoException if this manager cannot open the cluster's secrets now
+     * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
      */
-    public PresharedKeyAnswer answer(NodeId self, PresharedKeyRequest request) {
+    public PresharedKeyAnswer issue(NodeId self, PresharedKeyRequest request) {
         FabricView view = fabric.view();
         ClusterId cluster =
                 view.cluster().map(Cluster::id).orElseThrow(() -> new CryptoException("there is no cluster yet"));
-        Map<Integer, byte[]> secrets = open(view, request);
-        List<Given> given = new ArrayList<>();
+        Map<Integer, byte[]> secrets = unsealSecrets(view, request);
+        List<Given> issued = new ArrayList<>();
         for (Pair pair : request.pairs()) {
             byte[] secret = secrets.get(pair.generation());
             boolean active = view.node(pair.node()).filter(Node::isActive).isPresent();
@@ -98,28 +98,28 @@ public final class PresharedKeyIssuer {
                 PeerKey own = new PeerKey(self, pair.own());
                 byte[] key =
                         PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.node(), pair.other()));
-                given.add(new Given(pair, Bytes.of(key)));
+                issued.add(new Given(pair, Bytes.of(key)));
                 Arrays.fill(key, (byte) 0);
             }
         }
         secrets.values().forEach(secret -> Arrays.fill(secret, (byte) 0));
-        return new PresharedKeyAnswer(given);
+        return new PresharedKeyAnswer(issued);
     }
 
-    private Map<Integer, byte[]> open(FabricView view, PresharedKeyRequest request) {
+    private Map<Integer, byte[]> unsealSecrets(FabricView view, PresharedKeyRequest request) {
         Map<Integer, byte[]> secrets = new TreeMap<>();
-        byte[] opener = sealingKey.apply(view).toArray();
+        byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            Sealer sealer = new Sealer(opener);
+            Sealer sealer = new Sealer(sealingKeyBytes);
             for (Pair pair : request.pairs()) {
                 String name = PresharedKeyRules.nameOf(pair.generation());
                 view.sealedSecret(name)
-                        .ifPresent(ciphertext ->
-                                secrets.computeIfAbsent(pair.generation(), each -> sealer.unseal(name, ciphertext)));
+                        .ifPresent(ciphertext -> secrets.computeIfAbsent(
+                                pair.generation(), generation -> sealer.unseal(name, ciphertext)));
             }
             return secrets;
         } finally {
-            Arrays.fill(opener, (byte) 0);
+            Arrays.fill(sealingKeyBytes, (byte) 0);
         }
     }
 }

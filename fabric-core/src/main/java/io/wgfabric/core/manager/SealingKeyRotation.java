@@ -22,33 +22,33 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rotates the sealing key: makes a random key, seals all secrets again under it, and gives it to each active manager
- * alone. A manager that was removed before knows no key that opens what is sealed from then on. Thread-safe.
+ * Rotates the sealing key: generates a random key, reseals all secrets with it and wraps it for each active manager.
+ * Previously removed managers cannot decrypt anything sealed afterwards. Thread-safe.
  */
 public final class SealingKeyRotation {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey gives the key that opens the secrets of a view */
+    /** @param sealingKey returns the sealing key for a view */
     public SealingKeyRotation(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
 
     /**
-     * Rotates the sealing key. Completes with the state of the key after that, or exceptionally with {@link
-     * io.wgfabric.api.RejectedException} if the rotation is refused; then nothing was changed. A repeat under the same
-     * request id gets the first answer.
+     * Rotates the sealing key and completes with the new sealing state. If the rotation is rejected, the stage fails
+     * with {@link io.wgfabric.api.RejectedException} and nothing changes. A retry with the same request ID returns the
+     * original outcome.
      */
     public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
-        return fabric.submitOrRecall(actor, request, this::command).thenApply(outcome -> sealing(outcome.orThrow()));
+        return fabric.submitOrRecall(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
     }
 
     /**
-     * Returns the sealing of the generation that was made; the managers that have it are those that have the newest,
-     * should there be one by now.
+     * Returns the generation that a rotation created, with the wrapped keys of the latest generation, which may already
+     * be newer.
      */
-    private SealingKeyState sealing(Outcome outcome) {
+    private SealingKeyState resultOf(Outcome outcome) {
         if (outcome instanceof Outcome.Accepted accepted) {
             for (Event event : accepted.events()) {
                 if (event instanceof Event.SealingKeyRotated rotated) {
@@ -69,18 +69,18 @@ public final class SealingKeyRotation {
         byte[] oldKey = sealingKey.apply(view).toArray();
         byte[] newKey = Sealer.generateKey();
         try {
-            Sealer before = new Sealer(oldKey);
-            Sealer after = new Sealer(newKey);
+            Sealer oldSealer = new Sealer(oldKey);
+            Sealer newSealer = new Sealer(newKey);
             TreeMap<String, Bytes> secrets = new TreeMap<>();
             view.sealedSecrets().forEach((name, ciphertext) -> {
-                byte[] secret = before.unseal(name, ciphertext);
-                secrets.put(name, after.seal(name, secret));
+                byte[] secret = oldSealer.unseal(name, ciphertext);
+                secrets.put(name, newSealer.seal(name, secret));
                 Arrays.fill(secret, (byte) 0);
             });
             TreeMap<NodeId, Bytes> wrapped = new TreeMap<>();
             for (Node node : view.nodes()) {
                 Bytes key = node.services() == null ? null : node.services().key();
-                // The machine refuses if a manager has told no key, and names it.
+                // If a manager has not published a key, the state machine rejects the command and names that manager.
                 if (key != null && node.isActive()) {
                     wrapped.put(node.id(), ManagerKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
                 }
@@ -92,15 +92,15 @@ public final class SealingKeyRotation {
         }
     }
 
-    /** Names the place of a wrapped key, so that it is good in no other. */
+    /** Returns the HPKE context string that binds a wrapped key to one cluster, generation and manager. */
     private static String purpose(ClusterId cluster, NodeId node, int generation) {
         return "sealing key of " + cluster + ", generation " + generation + ", for " + node;
     }
 
     /**
-     * Opens the sealing key of a view as it was wrapped for a manager; null if it was not. The caller wipes it.
+     * Unwraps a manager's copy of the sealing key, or returns null if it has none. The caller must wipe it.
      *
-     * @throws CryptoException if it is not for this manager's key
+     * @throws CryptoException if it was wrapped for a different manager key
      */
     public static byte @Nullable [] unwrap(FabricView view, NodeId self, ManagerKey key) {
         Bytes wrapped = view.sealingKeyState().wrapped().get(self);
@@ -111,8 +111,8 @@ public final class SealingKeyRotation {
                 purpose(view.cluster().get().id(), self, view.sealingKeyState().generation()), wrapped);
     }
 
-    /** Whether a key opens every secret of a view. */
-    public static boolean opens(FabricView view, byte[] key) {
+    /** Returns whether a key decrypts every secret in a view. */
+    public static boolean unsealsAll(FabricView view, byte[] key) {
         Sealer sealer = new Sealer(key);
         try {
             view.sealedSecrets().forEach((name, ciphertext) -> Arrays.fill(sealer.unseal(name, ciphertext), (byte) 0));

@@ -30,9 +30,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Begins the rotation of a signing key, and retires the old key before its time; the conductor does what is between.
- * Nodes learn nothing of another key for configurations: it has a certificate of the authority that they trust. Another
- * authority is named in the configurations. Thread-safe.
+ * Starts signing key rotations and retires old keys early; the leader controller performs the steps in between. Nodes
+ * need no notice of a new netmap signing key, because a trusted CA certifies it. A new CA is announced in the netmap.
+ * Thread-safe.
  */
 public final class SigningKeyRotation {
     private final ReplicatedFabric fabric;
@@ -40,7 +40,7 @@ public final class SigningKeyRotation {
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
 
-    /** @param sealingKey gives the key that opens the secrets of a view */
+    /** @param sealingKey returns the sealing key for a view */
     public SigningKeyRotation(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -53,15 +53,15 @@ public final class SigningKeyRotation {
     }
 
     /**
-     * Begins the rotation of a signing key. Completes with the state of the keys after that, or exceptionally with
-     * {@link io.wgfabric.api.RejectedException}. A repeat under the same request id makes no other key.
+     * Starts rotating a signing key. Completes with the new key generations, or fails with
+     * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another key.
      */
     public CompletionStage<SigningKeyGenerations> rotate(Actor actor, RequestId request, SigningKeyType key) {
-        return fabric.submitOrRecall(actor, request, view -> rotation(view, key))
-                .thenApply(outcome -> begun(outcome.orThrow(), key));
+        return fabric.submitOrRecall(actor, request, view -> rotateCommand(view, key))
+                .thenApply(outcome -> resultOf(outcome.orThrow(), key));
     }
 
-    private static SigningKeyGenerations begun(Outcome.Accepted outcome, SigningKeyType key) {
+    private static SigningKeyGenerations resultOf(Outcome.Accepted outcome, SigningKeyType key) {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SigningKeyChanged changed
                     && changed.key() == key
@@ -72,71 +72,80 @@ public final class SigningKeyRotation {
         throw ReplicatedFabric.reused();
     }
 
-    private RotateSigningKey rotation(FabricView view, SigningKeyType key) {
+    private RotateSigningKey rotateCommand(FabricView view, SigningKeyType key) {
         int generation = view.signingKeyGenerations(key).newest() + 1;
-        KeyPair pair = key == SigningKeyType.AUTHORITY ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
-        byte[] secret = pair.getPrivate().getEncoded();
-        byte[] opener = sealingKey.apply(view).toArray();
+        KeyPair keyPair = key == SigningKeyType.AUTHORITY ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
+        byte[] secret = keyPair.getPrivate().getEncoded();
+        byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            int sealing = view.sealingKeyState().generation();
-            Bytes sealed = new Sealer(opener).seal(SigningRules.nameOf(key, generation), secret);
+            int sealingGeneration = view.sealingKeyState().generation();
+            Bytes sealed = new Sealer(sealingKeyBytes).seal(SigningRules.nameOf(key, generation), secret);
             return switch (key) {
                 case TOKEN ->
                     new RotateSigningKey(
                             key,
                             generation,
-                            sealing,
+                            sealingGeneration,
                             sealed,
-                            Bytes.of(pair.getPublic().getEncoded()));
+                            Bytes.of(keyPair.getPublic().getEncoded()));
                 case CONFIG ->
                     new RotateSigningKey(
-                            key, generation, sealing, sealed, signer(issuer(view), generation, pair.getPublic()));
-                case AUTHORITY -> authority(view, generation, sealing, sealed, pair);
+                            key,
+                            generation,
+                            sealingGeneration,
+                            sealed,
+                            signerCertificate(activeCa(view), generation, keyPair.getPublic()));
+                case AUTHORITY -> rotateCaCommand(view, generation, sealingGeneration, sealed, keyPair);
             };
         } finally {
             Arrays.fill(secret, (byte) 0);
-            Arrays.fill(opener, (byte) 0);
+            Arrays.fill(sealingKeyBytes, (byte) 0);
         }
     }
 
-    /** Makes the next authority: the present one certifies it, and it certifies the key that signs configurations. */
-    private RotateSigningKey authority(FabricView view, int generation, int sealing, Bytes sealed, KeyPair pair) {
+    /**
+     * Creates the command for a CA rotation. The current CA cross-certifies the new CA, which certifies the netmap
+     * signing key.
+     */
+    private RotateSigningKey rotateCaCommand(
+            FabricView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
         Instant now = clock.instant();
-        CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), pair, now);
-        int config = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
-        Bytes signer = view.publicKey(SigningRules.nameOf(SigningKeyType.CONFIG, config))
+        CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), keyPair, now);
+        int signerGeneration = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
+        Bytes signer = view.publicKey(SigningRules.nameOf(SigningKeyType.CONFIG, signerGeneration))
                 .orElseThrow(() -> new CryptoException("the state has no key that signs configurations"));
         return new RotateSigningKey(
                 SigningKeyType.AUTHORITY,
                 generation,
-                sealing,
+                sealingGeneration,
                 sealed,
                 Certificates.encode(next.certificate()),
-                Certificates.encode(issuer(view).crossCertify(pair.getPublic(), now)),
-                signer(next, config, Certificates.decode(signer).getPublicKey()),
-                config);
+                Certificates.encode(activeCa(view).crossCertify(keyPair.getPublic(), now)),
+                signerCertificate(
+                        next, signerGeneration, Certificates.decode(signer).getPublicKey()),
+                signerGeneration);
     }
 
     /**
-     * Returns the authority of the view, or refuses: a manager may lag behind a rotation, and what it then certified
-     * would be worth nothing.
+     * Returns the view's active CA. Rejects the request if this manager's keyring lags behind a rotation, because its
+     * certificates would be invalid.
      */
-    private CertificateAuthority issuer(FabricView view) {
-        CertificateAuthority authority = keyring.authority();
-        Bytes used = Netmap.authorities(view).get(0).certificate();
-        if (!Certificates.encode(authority.certificate()).equals(used)) {
+    private CertificateAuthority activeCa(FabricView view) {
+        CertificateAuthority ca = keyring.ca();
+        Bytes activeCertificate = Netmap.authorities(view).get(0).certificate();
+        if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new RejectedException(new Rejection(
                     Reason.SEALING_OUTDATED, "this manager cannot open the newest authority's key yet; ask again"));
         }
-        return authority;
+        return ca;
     }
 
-    private Bytes signer(CertificateAuthority from, int generation, PublicKey key) {
-        return Certificates.encode(from.issueNetmapSigner(keyring.cluster(), generation, key, clock.instant()));
+    private Bytes signerCertificate(CertificateAuthority ca, int generation, PublicKey key) {
+        return Certificates.encode(ca.issueNetmapSigner(keyring.cluster(), generation, key, clock.instant()));
     }
 
     /**
-     * Retires the old key now; what it signed is worth nothing from then on. Completes as {@link #rotate} does.
+     * Retires an old signing key immediately, invalidating everything that it signed. Completes like {@link #rotate}.
      *
      * @param generation the generation of the old key
      */

@@ -1,4 +1,4 @@
-/** The duties of a manager: its keys, the configurations that it signs, and what the leading one does unasked. */
+/** Manager services: key management, netmap publishing and the leader's control loop. */
 @NullMarked
 package io.wgfabric.core.manager;
 

@@ -10,7 +10,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.Drift;
@@ -35,7 +35,7 @@ public record Core(
         PresharedKeyIssuer preshared,
         DeviceAdmission devices,
         NetmapPublisher netmaps,
-        RefusalLedger refusals,
+        RejectionAggregator refusals,
         Presence presence,
         Vantage vantage,
         Drift drift,

@@ -12,8 +12,8 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RefusalLedger;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.wire.ProblemType;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -68,11 +68,11 @@ final class Doorkeeper {
 
     private final Fabric fabric;
     private final ClusterTrustManager trust;
-    private final RefusalLedger refusals;
+    private final RejectionAggregator refusals;
     private final InstantSource clock;
-    private final SourceLimit limit;
-    private final SourceLimit nodes = new SourceLimit(System::nanoTime, BURST_OF_NODE, PER_SECOND_OF_NODE);
-    private final SourceLimit operators = new SourceLimit(System::nanoTime, CHANGES_OF_OPERATOR, CHANGES_PER_SECOND);
+    private final RateLimiter limit;
+    private final RateLimiter nodes = new RateLimiter(System::nanoTime, BURST_OF_NODE, PER_SECOND_OF_NODE);
+    private final RateLimiter operators = new RateLimiter(System::nanoTime, CHANGES_OF_OPERATOR, CHANGES_PER_SECOND);
     private final Sessions sessions;
     private final People people;
     private final Map<X509Certificate, NodeIdentity> verified;
@@ -83,8 +83,8 @@ final class Doorkeeper {
     Doorkeeper(
             Fabric fabric,
             ClusterTrustManager trust,
-            RefusalLedger refusals,
-            SourceLimit limit,
+            RejectionAggregator refusals,
+            RateLimiter limit,
             Sessions sessions,
             People people,
             InstantSource clock) {
@@ -124,7 +124,7 @@ final class Doorkeeper {
         }
         if (caller instanceof Caller.Member member
                 && !member.node().isManager()
-                && !nodes.take(member.node().id().text())) {
+                && !nodes.tryAcquire(member.node().id().text())) {
             throw new ProblemException(429, ProblemType.RATE_LIMITED, "this node asks too often; wait");
         }
         return caller;
@@ -155,7 +155,7 @@ final class Doorkeeper {
 
     /** @throws ProblemException if too many requests without a credential come from the caller's source */
     void limit(Caller caller) {
-        if (!isKnown(caller) && !limit.take(caller.from())) {
+        if (!isKnown(caller) && !limit.tryAcquire(caller.from())) {
             refusals.record("any", Reason.TOO_MANY_REQUESTS, caller.from());
             throw new ProblemException(
                     429,
@@ -268,7 +268,7 @@ final class Doorkeeper {
     void spendChange(Caller caller) {
         if (caller instanceof Caller.Staff staff
                 && staff.access() != Operator.AccessLevel.ADMIN
-                && !operators.take(staff.id())) {
+                && !operators.tryAcquire(staff.id())) {
             throw new ProblemException(
                     429,
                     ProblemType.RATE_LIMITED,

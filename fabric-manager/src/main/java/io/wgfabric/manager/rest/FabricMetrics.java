@@ -81,7 +81,7 @@ final class FabricMetrics implements AutoCloseable {
         gauge(
                 "fabric.refusals.waiting",
                 "Kinds of refusals that are not in the audit chain yet",
-                c -> c.refusals().waiting());
+                c -> c.refusals().pendingCount());
         FunctionCounter.builder(
                         "fabric.configuration.drifts", core, c -> c.drift().count())
                 .description("Times that a node's configuration was not the cluster's for long")

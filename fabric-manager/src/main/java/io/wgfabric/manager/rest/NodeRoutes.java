@@ -17,8 +17,8 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.core.manager.Failover;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.FailoverPlanner;
+import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Bodies.HubOrNot;
 import io.wgfabric.core.wire.Bodies.Networks;
@@ -61,7 +61,7 @@ final class NodeRoutes {
     private final Core core;
     private final Answers answers;
     private final WatchHub hub;
-    private final SourceLimit changes = new SourceLimit(System::nanoTime, CHANGES, CHANGES_PER_SECOND);
+    private final RateLimiter changes = new RateLimiter(System::nanoTime, CHANGES, CHANGES_PER_SECOND);
 
     NodeRoutes(Core core, Answers answers, WatchHub hub) {
         this.hub = hub;
@@ -130,7 +130,8 @@ final class NodeRoutes {
         if (exchange.caller() instanceof Caller.Member member) {
             NodeId node = member.node().id();
             Heartbeat heartbeat = Answers.body(exchange, Heartbeat.class);
-            duty = new Failover(core.fabric().view(), core.presence()).dutyOf(member.node(), !answers.isLeaderless());
+            duty = new FailoverPlanner(core.fabric().view(), core.presence())
+                    .monitoringFor(member.node(), !answers.isLeaderless());
             Heartbeat.Carrying carrying = heartbeat.carrying();
             boolean believed = carrying == null
                     || (duty != null
@@ -147,7 +148,7 @@ final class NodeRoutes {
                 core.compare(node, heartbeat, true);
             }
             // A router or a gateway hears of a duty only by the answer to a heartbeat.
-            rests = hub.heartbeat(node, asked && !Failover.mayGetDuty(member.node()));
+            rests = hub.heartbeat(node, asked && !FailoverPlanner.mayNeedMonitoring(member.node()));
         }
         Answers.json(exchange, 200, new HeartbeatAnswer(seen, duty, asked ? rests : null));
     }
@@ -164,7 +165,7 @@ final class NodeRoutes {
         }
         exchange.header("Cache-Control", "no-store");
         try {
-            Answers.json(exchange, 200, core.preshared().answer(member.node().id(), body));
+            Answers.json(exchange, 200, core.preshared().issue(member.node().id(), body));
         } catch (CryptoException e) {
             throw sealedAway();
         }
@@ -317,7 +318,7 @@ final class NodeRoutes {
 
     /** @throws ProblemException if this node was changed too often: each change is told to all others */
     private void spend(Node node) {
-        if (!changes.take(node.id().text())) {
+        if (!changes.tryAcquire(node.id().text())) {
             throw new ProblemException(
                     429,
                     ProblemType.RATE_LIMITED,

@@ -149,6 +149,6 @@ final class OperatorRoutes {
                         .filter(Objects::nonNull)
                         .map(ManagerServices::api)
                         .toList(),
-                Certificates.encode(keyring.authority().certificate()));
+                Certificates.encode(keyring.ca().certificate()));
     }
 }

@@ -2,7 +2,7 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.Handler;
 import io.wgfabric.manager.http.Request;
@@ -63,14 +63,14 @@ public final class RestService implements Handler, AutoCloseable {
         this(
                 core,
                 WatchHub.STALL,
-                new SourceLimit(System::nanoTime, Doorkeeper.BURST, Doorkeeper.PER_SECOND),
+                new RateLimiter(System::nanoTime, Doorkeeper.BURST, Doorkeeper.PER_SECOND),
                 MAX_STREAMS);
     }
 
-    RestService(Core core, Duration stall, SourceLimit limit, int streams) {
+    RestService(Core core, Duration stall, RateLimiter limit, int streams) {
         this.core = core;
         ClusterTrustManager trust = new ClusterTrustManager(
-                core.keyring()::authorities, core.keyring().cluster(), identity -> true, core.clock());
+                core.keyring()::trustBundle, core.keyring().cluster(), identity -> true, core.clock());
         Sessions sessions = new Sessions(core.clock());
         people = new People(core.fabric(), core.clock());
         door = new Doorkeeper(core.fabric(), trust, core.refusals(), limit, sessions, people, core.clock());

@@ -153,7 +153,7 @@ final class WatchHub implements AutoCloseable {
                                 .newest()
                         == 1
                 ? 1
-                : core.keyring().authorities().generationOf(certificate);
+                : core.keyring().trustBundle().generationOf(certificate);
     }
 
     ExecutorService writers() {

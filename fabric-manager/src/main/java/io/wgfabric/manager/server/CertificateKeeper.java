@@ -71,7 +71,7 @@ final class CertificateKeeper {
                 store.believe(credentials.authorities());
             }
             X509Certificate shown = credentials.certificate();
-            if (!isDue(shown) && !isOutdated(shown, keyring.authorities())) {
+            if (!isDue(shown) && !isOutdated(shown, keyring.trustBundle())) {
                 return;
             }
             Optional<Node> self = view.node(store.identity().node());

@@ -9,8 +9,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.core.manager.Conductor;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.LeaderController;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Duties implements AutoCloseable {
     /**
      * The pause between two ticks of the conductor, and between two reports of heartbeats to the other managers, while
-     * nothing waits for those. Otherwise it is {@link Conductor#TICK}.
+     * nothing waits for those. Otherwise it is {@link LeaderController#TICK_INTERVAL}.
      */
     private static final Duration AT_REST = Duration.ofSeconds(1);
 
@@ -126,7 +126,7 @@ final class Duties implements AutoCloseable {
     void start() {
         ReplicatedFabric fabric = core.fabric();
         Presence presence = core.presence();
-        RefusalLedger refusals = core.refusals();
+        RejectionAggregator refusals = core.refusals();
         threads.execute(this::conduct);
         every(
                 FLUSH,
@@ -164,7 +164,7 @@ final class Duties implements AutoCloseable {
     /** Ticks the conductor and passes heartbeats on: often while something may be under way, else seldom. */
     private void conduct() {
         ReplicatedFabric fabric = core.fabric();
-        Conductor conductor = new Conductor(fabric, fabric.log(), core.presence(), fabric::time);
+        LeaderController conductor = new LeaderController(fabric, fabric.log(), core.presence(), fabric::time);
         Fabric.Subscription watching = fabric.watch(view -> changes.release());
         long changedNanos = System.nanoTime();
         try (watching) {
@@ -173,8 +173,9 @@ final class Duties implements AutoCloseable {
                 if (changes.drainPermits() > 0) {
                     changedNanos = System.nanoTime();
                 }
-                if (System.nanoTime() - changedNanos < AFTER_CHANGE.toNanos() || Conductor.isUrgent(fabric.view())) {
-                    Thread.sleep(Conductor.TICK.toMillis());
+                if (System.nanoTime() - changedNanos < AFTER_CHANGE.toNanos()
+                        || LeaderController.needsFastHeartbeats(fabric.view())) {
+                    Thread.sleep(LeaderController.TICK_INTERVAL.toMillis());
                 } else if (changes.tryAcquire(AT_REST.toMillis(), TimeUnit.MILLISECONDS)) {
                     changedNanos = System.nanoTime();
                 }
@@ -314,7 +315,7 @@ final class Duties implements AutoCloseable {
     }
 
     private void rememberAuthority() {
-        TrustBundle newest = core.keyring().authorities();
+        TrustBundle newest = core.keyring().trustBundle();
         if (newest.equals(remembered)) {
             return;
         }

@@ -12,7 +12,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.Drift;
@@ -163,9 +163,10 @@ public final class FabricServer implements AutoCloseable {
             throws IOException {
         NodeStore node = folder.node();
         SealingKeeper sealing = new SealingKeeper(key, node.identity().node());
-        ClusterKeyring keyring = ClusterKeyring.follow(fabric::view, sealing::sealerOf, environment.certificateLife());
+        ClusterKeyring keyring =
+                ClusterKeyring.tracking(fabric::view, sealing::sealerOf, environment.certificateLife());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RefusalLedger refusals = new RefusalLedger();
+        RejectionAggregator refusals = new RejectionAggregator();
         Presence presence = new Presence(new SteadyClock(environment.clock()));
         fabric.onDatagram(presence::told);
         Core core = new Core(

@@ -29,13 +29,13 @@ record FirstManager(ClusterKeyring keyring, NodeId self, KeyPair tls, X509Certif
     static FirstManager prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());
         KeyPair tls = KeyPairs.generateP256();
-        X509Certificate certificate = keyring.authority()
+        X509Certificate certificate = keyring.ca()
                 .issueNode(tls.getPublic(), new NodeIdentity(keyring.cluster(), Role.MGMT, self), clock.instant());
         return new FirstManager(keyring, self, tls, certificate);
     }
 
     Credentials credentials() {
-        return new Credentials(tls.getPrivate(), certificate, keyring.authorities());
+        return new Credentials(tls.getPrivate(), certificate, keyring.trustBundle());
     }
 
     /** Makes it a node of the cluster, and stores who it is. */
@@ -63,7 +63,7 @@ record FirstManager(ClusterKeyring keyring, NodeId self, KeyPair tls, X509Certif
                         settings.advertise()),
                 tls.getPrivate(),
                 Certificates.encode(certificate),
-                keyring.authorities(),
+                keyring.trustBundle(),
                 SignedNetmap.of(keyring.signer().sign(netmap)));
     }
 

@@ -72,7 +72,7 @@ final class SealingKeeper {
         }
         byte[] key = file.sealingKey();
         try {
-            if (!SealingKeyRotation.opens(view, key)) {
+            if (!SealingKeyRotation.unsealsAll(view, key)) {
                 takeWrapped(view);
             }
             generation = newest;
@@ -88,7 +88,7 @@ final class SealingKeeper {
                     + " this manager: restore the key file, or remove this manager and join again");
         }
         try {
-            if (!SealingKeyRotation.opens(view, fresh)) {
+            if (!SealingKeyRotation.unsealsAll(view, fresh)) {
                 throw new CryptoException("the cluster's secrets are not sealed under the key that was given to this"
                         + " manager; rotate the sealing key again");
             }

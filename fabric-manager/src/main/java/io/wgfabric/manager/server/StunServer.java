@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.RateLimiter;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -37,8 +37,8 @@ final class StunServer implements AutoCloseable {
 
     private final DatagramChannel channel;
     private final Thread thread = new Thread(this::serve, "fabric-stun");
-    private final SourceLimit limit = new SourceLimit(System::nanoTime, BURST, PER_SECOND);
-    private final SourceLimit inAll = new SourceLimit(System::nanoTime, BURST_IN_ALL, PER_SECOND_IN_ALL);
+    private final RateLimiter limit = new RateLimiter(System::nanoTime, BURST, PER_SECOND);
+    private final RateLimiter inAll = new RateLimiter(System::nanoTime, BURST_IN_ALL, PER_SECOND_IN_ALL);
 
     private StunServer(DatagramChannel channel) {
         this.channel = channel;
@@ -89,7 +89,7 @@ final class StunServer implements AutoCloseable {
         }
         Endpoint source = new Endpoint(Address.of(from.getAddress()), from.getPort());
         Optional<byte[]> answer = Stun.answer(datagram, source);
-        if (answer.isPresent() && limit.take(source.address().toString()) && inAll.take("all")) {
+        if (answer.isPresent() && limit.tryAcquire(source.address().toString()) && inAll.tryAcquire("all")) {
             send(answer.get(), from);
         }
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.manager.Source;
+import io.wgfabric.core.manager.SourceAddresses;
 import io.wgfabric.manager.rest.Crowd;
 import io.wgfabric.manager.rest.RestService;
 import java.net.InetSocketAddress;
@@ -189,7 +189,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
             super(scheduler);
             this.endPoint = endPoint;
             this.address = address;
-            this.owner = Source.of(address);
+            this.owner = SourceAddresses.normalize(address);
         }
 
         void came() {

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.manager.Source;
+import io.wgfabric.core.manager.SourceAddresses;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,7 +18,7 @@ final class SourceCount {
 
     /** @return false if there is no room for this amount; then nothing was counted */
     synchronized boolean take(String address, int amount) {
-        String source = Source.of(address);
+        String source = SourceAddresses.normalize(address);
         int ofSource = counts.getOrDefault(source, 0);
         if (amount > limit - all || amount > limitOfSource - ofSource) {
             return false;
@@ -31,7 +31,8 @@ final class SourceCount {
     /** Gives back an amount that was taken. */
     synchronized void release(String address, int amount) {
         all -= amount;
-        counts.computeIfPresent(Source.of(address), (source, count) -> count == amount ? null : count - amount);
+        counts.computeIfPresent(
+                SourceAddresses.normalize(address), (source, count) -> count == amount ? null : count - amount);
     }
 
     synchronized int size() {

@@ -166,7 +166,7 @@ final class Callers implements AutoCloseable {
         Duration ago = issuer == admin ? LONG_AGO : Duration.ZERO;
         X509Certificate certificate = issuer.core
                 .keyring()
-                .authority()
+                .ca()
                 .issueNode(pair.getPublic(), identity, issuer.clock.instant().minus(ago));
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
         tls.init(

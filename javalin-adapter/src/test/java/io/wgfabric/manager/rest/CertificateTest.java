@@ -46,10 +46,7 @@ class CertificateTest {
 
     private static SSLContext tls(LoneManager manager, KeyPair pair, X509Certificate certificate) {
         return TlsContexts.context(
-                pair.getPrivate(),
-                certificate,
-                manager.core.keyring().authority().certificate(),
-                manager.anyAge());
+                pair.getPrivate(), certificate, manager.core.keyring().ca().certificate(), manager.anyAge());
     }
 
     private static Client client(LoneManager manager, LoneManager.Joined node) {
@@ -218,7 +215,7 @@ class CertificateTest {
             Instant tomorrow = manager.clock.instant().plus(Duration.ofDays(1));
             X509Certificate early = manager.core
                     .keyring()
-                    .authority()
+                    .ca()
                     .issueNode(
                             pair.getPublic(),
                             new NodeIdentity(manager.core.keyring().cluster(), Role.PEER, node.id()),

@@ -17,7 +17,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.Presence;
@@ -65,7 +65,7 @@ class JoinTest {
         assertEquals(
                 peer.id(),
                 anyNode.verify(Certificates.decode(answer.certificate())).node());
-        Netmap netmap = new NetmapVerifier(answer.cluster(), manager.core.keyring()::authorities, manager.clock)
+        Netmap netmap = new NetmapVerifier(answer.cluster(), manager.core.keyring()::trustBundle, manager.clock)
                 .verify(Objects.requireNonNull(answer.signed()), 1)
                 .netmap();
         assertTrue(netmap.member(peer.id()).isPresent());
@@ -158,13 +158,13 @@ class JoinTest {
         assertEquals(200, admitted.status());
         int beyond = 20;
         Client nobody = manager.nobody();
-        for (int i = 0; i < RefusalLedger.NAMED_OF_TOKEN + beyond; i++) {
+        for (int i = 0; i < RejectionAggregator.MAX_AUDITED_PER_TOKEN + beyond; i++) {
             JoinRequest loser = LoneManager.request(token.text(), Role.PEER, null, pair);
             assertEquals("token-used-up", nobody.ask("POST", "/v1/join", loser).slug());
         }
 
         assertEquals(
-                RefusalLedger.NAMED_OF_TOKEN,
+                RejectionAggregator.MAX_AUDITED_PER_TOKEN,
                 audited("join-node", "token-used-up").size(),
                 "named at once");
         manager.core.refusals().flush(manager.core.fabric(), "test");

@@ -33,10 +33,10 @@ import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
-import io.wgfabric.core.manager.RefusalLedger;
+import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.manager.SourceLimit;
 import io.wgfabric.core.presence.Drift;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -118,9 +118,9 @@ final class LoneManager implements AutoCloseable {
                         new ManagerServices("127.0.0.1:1", "127.0.0.1:2", Levels.NEWEST, null)));
         submit(fabric, new InternalCommand.RaiseLevel(Levels.NEWEST));
         ClusterKeyring keyring =
-                ClusterKeyring.follow(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
+                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
-        RefusalLedger refusals = new RefusalLedger();
+        RejectionAggregator refusals = new RejectionAggregator();
         Presence presence = new Presence(clock);
         core = new Core(
                 fabric,
@@ -140,12 +140,12 @@ final class LoneManager implements AutoCloseable {
                 self,
                 clock);
         KeyPair pair = KeyPairs.generateP256();
-        X509Certificate authority = keyring.authority().certificate();
-        X509Certificate certificate = keyring.authority()
-                .issueNode(pair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
+        X509Certificate authority = keyring.ca().certificate();
+        X509Certificate certificate =
+                keyring.ca().issueNode(pair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
         ownTls = TlsContexts.context(pair.getPrivate(), certificate, authority, trust());
         rest = RestServer.start(
-                new RestService(core, stall, new SourceLimit(() -> 0, burst, Doorkeeper.PER_SECOND), limits.known()),
+                new RestService(core, stall, new RateLimiter(() -> 0, burst, Doorkeeper.PER_SECOND), limits.known()),
                 TlsContexts.context(pair.getPrivate(), certificate, authority, new OpenTrust(authority)),
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 limits);
@@ -175,7 +175,7 @@ final class LoneManager implements AutoCloseable {
 
     ClusterTrustManager trust() {
         return new ClusterTrustManager(
-                core.keyring().authority().certificate(),
+                core.keyring().ca().certificate(),
                 core.keyring().cluster(),
                 identity -> identity.role() == Role.MGMT,
                 clock);
@@ -184,7 +184,7 @@ final class LoneManager implements AutoCloseable {
     /** Returns a trust that judges certificates by the time when this manager started, whatever its clock says now. */
     ClusterTrustManager anyAge() {
         return new ClusterTrustManager(
-                core.keyring().authority().certificate(),
+                core.keyring().ca().certificate(),
                 core.keyring().cluster(),
                 identity -> identity.role() == Role.MGMT,
                 InstantSource.fixed(started));

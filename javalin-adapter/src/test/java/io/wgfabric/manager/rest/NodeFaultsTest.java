@@ -173,7 +173,7 @@ class NodeFaultsTest {
     @Test
     void revocationHoldsForEveryCertificateOfTheNode() throws Exception {
         LoneManager.Joined peer = manager.join("peer");
-        CertificateAuthority authority = manager.core.keyring().authority();
+        CertificateAuthority authority = manager.core.keyring().ca();
         KeyPair renewed = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(manager.core.keyring().cluster(), Role.PEER, peer.id());
         Client second = new Client(
@@ -209,7 +209,7 @@ class NodeFaultsTest {
 
     /** Returns the configuration as the node's agent gets and verifies it. */
     private Netmap configuration(LoneManager.Joined node) throws Exception {
-        return new NetmapVerifier(manager.core.keyring().cluster(), manager.core.keyring()::authorities, manager.clock)
+        return new NetmapVerifier(manager.core.keyring().cluster(), manager.core.keyring()::trustBundle, manager.clock)
                 .verify(manager.as(node).ask("GET", "/v1/netmap").body());
     }
 }

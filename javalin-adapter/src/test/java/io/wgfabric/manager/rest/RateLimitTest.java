@@ -16,8 +16,8 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.manager.RefusalLedger;
-import io.wgfabric.core.manager.SourceLimit;
+import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.manager.RejectionAggregator;
 import java.security.KeyPair;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -111,8 +111,8 @@ class RateLimitTest {
             Doorkeeper door = new Doorkeeper(
                     embedded.fabric(),
                     new ClusterTrustManager(() -> believed, cluster, identity -> true, clock),
-                    new RefusalLedger(),
-                    new SourceLimit(() -> 0, 1, 1),
+                    new RejectionAggregator(),
+                    new RateLimiter(() -> 0, 1, 1),
                     new Sessions(clock),
                     new People(embedded.fabric(), clock),
                     clock);

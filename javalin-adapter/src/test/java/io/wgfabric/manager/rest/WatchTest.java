@@ -132,7 +132,7 @@ class WatchTest {
     }
 
     private NetmapVerifier verifier() {
-        return new NetmapVerifier(manager.core.keyring().cluster(), manager.core.keyring()::authorities, manager.clock);
+        return new NetmapVerifier(manager.core.keyring().cluster(), manager.core.keyring()::trustBundle, manager.clock);
     }
 
     /** Returns the query of a node that has the configuration of its join. */

@@ -50,8 +50,7 @@ final class OldAuthority {
         byte[] sealing = SealingKeyFile.open(data.resolve("sealing.key"), Passphrase.NONE)
                 .sealingKey();
         ClusterKeyring keyring = ClusterKeyring.open(server.fabric().view(), new Sealer(sealing));
-        return new OldAuthority(
-                keyring.cluster(), keyring.authority(), server.self().id());
+        return new OldAuthority(keyring.cluster(), keyring.ca(), server.self().id());
     }
 
     private SSLContext tls(TrustBundle believed) {

@@ -94,7 +94,7 @@ class SealingKeyTest {
 
     /** Returns whether the key in a manager's file opens all secrets as they are sealed now. */
     private boolean isCurrent(String name, FabricServer server) throws IOException {
-        return SealingKeyRotation.opens(view(server), keyOf(name));
+        return SealingKeyRotation.unsealsAll(view(server), keyOf(name));
     }
 
     @Test
@@ -135,11 +135,11 @@ class SealingKeyTest {
 
         assertEquals(2, view(first).sealingKeyState().generation());
         assertEquals(3, view(first).sealingKeyState().wrapped().size());
-        assertFalse(SealingKeyRotation.opens(view(first), before));
+        assertFalse(SealingKeyRotation.unsealsAll(view(first), before));
         await().until(() -> isCurrent("m1", first) && isCurrent("m2", first));
         // The removed manager still has its old file, but nothing in it opens a copy of the state.
         SealingKeyFile old = SealingKeyFile.open(keyFile("m4"), Passphrase.NONE);
-        assertFalse(SealingKeyRotation.opens(view(first), old.sealingKey()));
+        assertFalse(SealingKeyRotation.unsealsAll(view(first), old.sealingKey()));
         assertFalse(view(first).sealingKeyState().wrapped().values().stream().anyMatch(wrapped -> opens(old, wrapped)));
 
         FabricServer back = cluster.run("m3");
@@ -271,7 +271,7 @@ class SealingKeyTest {
         for (String name : List.of("m1", "m2")) {
             Passphrase passphrase =
                     with(name.equals("m1") ? "correct horse" : "battery staple").passphrase();
-            await().until(() -> SealingKeyRotation.opens(
+            await().until(() -> SealingKeyRotation.unsealsAll(
                     view(first), SealingKeyFile.open(keyFile(name), passphrase).sealingKey()));
             opened = SealingKeyFile.open(keyFile(name), passphrase).sealingKey();
         }

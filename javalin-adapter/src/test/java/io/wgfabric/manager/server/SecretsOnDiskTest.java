@@ -47,7 +47,7 @@ class SecretsOnDiskTest {
 
             Access.folder(cluster.data("m1")).call("POST", "/v1/sealing-key/rotate", null, Void.class);
             for (String name : List.of("m1", "m2")) {
-                await().until(() -> SealingKeyRotation.opens(first.fabric().view(), key(cluster, name)));
+                await().until(() -> SealingKeyRotation.unsealsAll(first.fabric().view(), key(cluster, name)));
             }
             collect(cluster, first, "second ");
             Set<String> expected = Set.of("m1/sealing.key: second sealing key", "m2/sealing.key: second sealing key");

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class RefusalLedgerTest {
-    private static final long DAY = 86_400_000_000_000L;
+class RejectionAggregatorTest {
+    private static final long DAY_NANOS = 86_400_000_000_000L;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final RefusalLedger ledger = new RefusalLedger(nanos::get);
+    private final RejectionAggregator aggregator = new RejectionAggregator(nanos::get);
 
     @SuppressWarnings("NullAway.Init")
     private EmbeddedFabric embedded;
@@ -34,51 +34,51 @@ class RefusalLedgerTest {
         embedded.close();
     }
 
-    private List<AuditEntry> flushed() {
-        ledger.flush(embedded.fabric(), "m1");
+    private List<AuditEntry> flushAndReadEntries() {
+        aggregator.flush(embedded.fabric(), "m1");
         return embedded.fabric().view().routineAudit().stream()
                 .filter(entry -> entry.action().equals("record-refusal"))
                 .toList();
     }
 
     @Test
-    void refusalsOfOneSourceAreOneEntryThatNamesIt() {
+    void aggregatesRejectionsPerSource() {
         for (int i = 0; i < 1_000; i++) {
-            ledger.record("join", Reason.TOKEN_EXPIRED, "192.0.2.7");
+            aggregator.record("join", Reason.TOKEN_EXPIRED, "192.0.2.7");
         }
-        List<AuditEntry> entries = flushed();
+        List<AuditEntry> entries = flushAndReadEntries();
 
         assertEquals(1, entries.size());
         assertEquals("192.0.2.7", entries.get(0).actor().from());
         assertEquals("refused 1000 times: token-expired", entries.get(0).detail());
-        assertEquals(0, ledger.waiting());
+        assertEquals(0, aggregator.pendingCount());
     }
 
     @Test
-    void attackerWithManySourcesFillsNoLogAndNothingIsLostFromTheCount() {
-        int refused = 0;
+    void boundsAuditEntriesWithoutLosingCounts() {
+        int rejected = 0;
         for (int day = 0; day < 2; day++) {
             for (int i = 0; i < 20_000; i++) {
-                ledger.record("join", Reason.TOKEN_MALFORMED, "10." + i % 250 + "." + i / 250 + ".1");
-                refused++;
+                aggregator.record("join", Reason.TOKEN_MALFORMED, "10." + i % 250 + "." + i / 250 + ".1");
+                rejected++;
                 if (i % 100 == 0) {
-                    flushed();
-                    nanos.addAndGet(DAY / 200);
+                    flushAndReadEntries();
+                    nanos.addAndGet(DAY_NANOS / 200);
                 }
             }
         }
-        assertTrue(ledger.waiting() <= 129, "bounded");
-        nanos.addAndGet(DAY);
-        flushed();
-        nanos.addAndGet(DAY);
-        List<AuditEntry> entries = flushed();
+        assertTrue(aggregator.pendingCount() <= 129, "bounded");
+        nanos.addAndGet(DAY_NANOS);
+        flushAndReadEntries();
+        nanos.addAndGet(DAY_NANOS);
+        List<AuditEntry> entries = flushAndReadEntries();
 
         assertTrue(entries.size() <= 64 + 4 * 288, entries.size() + " entries in four days");
-        assertEquals(0, ledger.waiting());
-        int told = entries.stream()
+        assertEquals(0, aggregator.pendingCount());
+        int audited = entries.stream()
                 .mapToInt(entry -> Integer.parseInt(entry.detail().split(" ", -1)[1]))
                 .sum();
-        assertEquals(refused, told);
+        assertEquals(rejected, audited);
     }
 
     @ParameterizedTest
@@ -93,7 +93,7 @@ class RefusalLedgerTest {
         "::ffff:192.0.2.7, ::ffff:192.0.2.7",
         "::2:3:4:5:6:7:8, 0:2:3:4::/64",
     })
-    void sourceOfIpv6IsItsSubnet(String address, String source) {
-        assertEquals(source, Source.of(address));
+    void normalizesIpv6SourceToItsSubnet(String address, String source) {
+        assertEquals(source, SourceAddresses.normalize(address));
     }
 }

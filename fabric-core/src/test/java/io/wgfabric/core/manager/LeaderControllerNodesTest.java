@@ -43,30 +43,33 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when ephemeral nodes go, when quarantines end, and which nodes a rotation waits for. */
-class ConductorNodesTest {
+/**
+ * Tests when the leader controller removes ephemeral nodes, ends quarantines and stops waiting for nodes in a key
+ * rotation.
+ */
+class LeaderControllerNodesTest {
     private static final NodeId NODE = NodeId.of(1);
     private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
 
     private Instant now = Commands.START;
-    private boolean leads = true;
+    private boolean isLeader = true;
     private final InstantSource clock = () -> now;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), clock);
     private final Presence presence = new Presence(clock);
-    private final Conductor conductor = new Conductor(fabric, log(), presence, clock);
+    private final LeaderController controller = new LeaderController(fabric, log(), presence, clock);
     private int requests;
 
-    /** Returns a log of which only the leadership is looked at. */
+    /** Returns a stub log that reports only leadership. */
     private ReplicatedLog log() {
         return (ReplicatedLog) Proxy.newProxyInstance(
-                ConductorNodesTest.class.getClassLoader(),
+                LeaderControllerNodesTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
                         new LogStatus(
                                 "m",
-                                leads ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
-                                leads ? "m" : "other",
+                                isLeader ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
+                                isLeader ? "m" : "other",
                                 1,
                                 0,
                                 0,
@@ -84,10 +87,10 @@ class ConductorNodesTest {
     }
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         submit(Commands.SYSTEM, Commands.bootstrap("10.0.0.0/24"));
         submit(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST));
-        conductor.tick();
+        controller.tick();
     }
 
     @AfterEach
@@ -112,21 +115,21 @@ class ConductorNodesTest {
         return fabric.view().node(NODE).isPresent();
     }
 
-    /** Lets time go on, with a tick of the conductor at every second of it. */
-    private void pass(Duration time) {
-        for (long second = 0; second < time.toSeconds(); second++) {
+    /** Advances the clock, ticking the controller once per second. */
+    private void advance(Duration duration) {
+        for (long second = 0; second < duration.toSeconds(); second++) {
             now = now.plusSeconds(1);
-            conductor.tick();
+            controller.tick();
         }
     }
 
     @Test
-    void ephemeralNodeGoesAfterItsGraceTimeAndNotBefore() {
+    void removesEphemeralNodeExactlyAfterGracePeriod() {
         joinEphemeral(null);
         heartbeat();
-        pass(GRACE.minusSeconds(1));
+        advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember());
         RemovedNode removed = fabric.view().removedNode(NODE).orElseThrow();
         assertEquals("ephemeral, and away for 300 s", removed.cause());
@@ -134,90 +137,90 @@ class ConductorNodesTest {
     }
 
     @Test
-    void graceOfTheTokenCounts() {
+    void usesGracePeriodFromToken() {
         joinEphemeral(Duration.ofSeconds(30));
         heartbeat();
-        pass(Duration.ofSeconds(29));
+        advance(Duration.ofSeconds(29));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember());
     }
 
     @Test
-    void nodeThatJoinsALongRunningClusterHasItsWholeGraceTime() {
-        pass(GRACE.multipliedBy(2));
+    void newNodeGetsFullGracePeriod() {
+        advance(GRACE.multipliedBy(2));
         joinEphemeral(null);
-        conductor.tick();
-        pass(GRACE.minusSeconds(1));
+        controller.tick();
+        advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember());
     }
 
     @Test
-    void newLeaderThatHasHeardNothingWaitsForTheWholeGraceTime() {
+    void newLeaderRestartsGracePeriod() {
         joinEphemeral(null);
         heartbeat();
-        leads = false;
-        pass(GRACE.multipliedBy(2));
+        isLeader = false;
+        advance(GRACE.multipliedBy(2));
         assertTrue(isMember());
-        leads = true;
-        conductor.tick();
+        isLeader = true;
+        controller.tick();
         assertTrue(isMember(), "others may have heard of it, and have not told yet");
-        pass(GRACE.minusSeconds(1));
+        advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember());
     }
 
     @Test
-    void whatAnotherManagerHeardCounts() {
+    void gossipedHeartbeatResetsGracePeriod() {
         joinEphemeral(null);
-        pass(GRACE.minusSeconds(10));
+        advance(GRACE.minusSeconds(10));
         Presence other = new Presence(clock);
         other.heard(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         other.tell((ReplicatedLog) Proxy.newProxyInstance(
-                ConductorNodesTest.class.getClassLoader(),
+                LeaderControllerNodesTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> {
                     presence.told("other", (byte[]) arguments[0]);
                     return null;
                 }));
-        pass(GRACE.minusSeconds(1));
+        advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember(), "the manager that heard it has died, and it goes all the same");
     }
 
     @Test
-    void quarantinedNodeStaysAndHasItsGraceTimeAfterTheRelease() {
+    void gracePeriodStartsAfterQuarantineRelease() {
         joinEphemeral(null);
         heartbeat();
         submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd"));
-        pass(GRACE.multipliedBy(2));
+        advance(GRACE.multipliedBy(2));
         assertTrue(isMember());
         submit(Commands.SYSTEM, new Command.ReleaseNode(NODE));
-        pass(GRACE.minusSeconds(1));
+        advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertFalse(isMember());
     }
 
     @Test
-    void quarantineEndsByItselfOnceItsTimeHasPassed() {
+    void endsExpiredQuarantine() {
         joinEphemeral(null);
         submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
-        pass(Duration.ofHours(2).minusSeconds(1));
+        advance(Duration.ofHours(2).minusSeconds(1));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
-        pass(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
         List<AuditEntry> audit = fabric.view().audit();
-        AuditEntry newest = audit.get(audit.size() - 1);
-        assertEquals("end-quarantine", newest.action());
-        assertEquals("accepted", newest.outcome());
-        assertEquals(Actor.system("conductor"), newest.actor());
-        long entries = newest.number();
-        pass(Duration.ofSeconds(5));
+        AuditEntry last = audit.get(audit.size() - 1);
+        assertEquals("end-quarantine", last.action());
+        assertEquals("accepted", last.outcome());
+        assertEquals(Actor.system("conductor"), last.actor());
+        long entries = last.number();
+        advance(Duration.ofSeconds(5));
         assertEquals(
                 entries,
                 fabric.view().audit().get(fabric.view().audit().size() - 1).number(),
@@ -225,41 +228,41 @@ class ConductorNodesTest {
     }
 
     @Test
-    void endOfAQuarantineThatIsNotDecidedYetIsNotAskedForAgain() {
+    void doesNotResubmitPendingQuarantineEnd() {
         joinEphemeral(null);
         submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         now = now.plus(Duration.ofMinutes(1));
-        List<CompletableFuture<Outcome>> asked = new ArrayList<>();
-        Fabric slow = (Fabric) Proxy.newProxyInstance(
-                ConductorNodesTest.class.getClassLoader(),
+        List<CompletableFuture<Outcome>> submissions = new ArrayList<>();
+        Fabric slowFabric = (Fabric) Proxy.newProxyInstance(
+                LeaderControllerNodesTest.class.getClassLoader(),
                 new Class<?>[] {Fabric.class},
                 (proxy, method, arguments) -> {
                     if (!method.getName().equals("submit")) {
                         return method.invoke(fabric, arguments);
                     }
-                    asked.add(new CompletableFuture<>());
-                    return asked.get(asked.size() - 1);
+                    submissions.add(new CompletableFuture<>());
+                    return submissions.get(submissions.size() - 1);
                 });
-        Conductor patient = new Conductor(slow, log(), presence, clock);
-        patient.tick();
+        LeaderController slowController = new LeaderController(slowFabric, log(), presence, clock);
+        slowController.tick();
         submit(Commands.SYSTEM, new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
-        patient.tick();
-        assertEquals(1, asked.size());
+        slowController.tick();
+        assertEquals(1, submissions.size());
 
-        asked.get(0).completeExceptionally(new IllegalStateException("no majority"));
-        patient.tick();
-        assertEquals(2, asked.size());
+        submissions.get(0).completeExceptionally(new IllegalStateException("no majority"));
+        slowController.tick();
+        assertEquals(2, submissions.size());
     }
 
     @Test
-    void followerEndsNoQuarantine() {
+    void followerDoesNotEndQuarantine() {
         joinEphemeral(null);
         submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
-        leads = false;
-        pass(Duration.ofMinutes(2));
+        isLeader = false;
+        advance(Duration.ofMinutes(2));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
-        leads = true;
-        conductor.tick();
+        isLeader = true;
+        controller.tick();
         assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
     }
 
@@ -271,17 +274,17 @@ class ConductorNodesTest {
         }
     }
 
-    /** Sends heartbeats of nodes that have all that is decided so far. */
-    private void settle(List<NodeId> awaited, NodeId... nodes) {
-        StateVersion edition = fabric.view().stateVersion();
+    /** Sends heartbeats for nodes that have applied the latest revision. */
+    private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
+        StateVersion version = fabric.view().stateVersion();
         for (NodeId node : nodes) {
-            Revision settled = awaited.isEmpty() ? edition.revision() : Revision.ZERO;
+            Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
             presence.heard(
                     node,
                     new Heartbeat(
-                            edition.epoch(),
-                            edition.revision(),
-                            settled,
+                            version.epoch(),
+                            version.revision(),
+                            converged,
                             "1",
                             "test",
                             2,
@@ -300,25 +303,25 @@ class ConductorNodesTest {
     }
 
     @Test
-    void rotationWaitsForANodeWhoseHeartbeatsAreLate_andGoesOnWithoutOneThatIsSilentForLonger() {
-        NodeId present = NodeId.of(2);
+    void rotationWaitsForOfflineNodeUntilSilenceLimit() {
+        NodeId online = NodeId.of(2);
         NodeId silent = NodeId.of(3);
         join(3);
-        settle(List.of(), NODE, present, silent);
+        reportConverged(List.of(), NODE, online, silent);
         submit(Commands.SYSTEM, new Command.RotateNodeKey(NODE));
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
                 new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, Commands.key(9)));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
-        Duration passed = Duration.ZERO;
-        while (passed.compareTo(Conductor.LEFT_BEHIND_AFTER.minusSeconds(1)) < 0) {
-            settle(List.of(silent), NODE, present);
-            pass(Duration.ofSeconds(1));
-            passed = passed.plusSeconds(1);
+        Duration elapsed = Duration.ZERO;
+        while (elapsed.compareTo(LeaderController.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {
+            reportConverged(List.of(silent), NODE, online);
+            advance(Duration.ofSeconds(1));
+            elapsed = elapsed.plusSeconds(1);
         }
         assertEquals(Presence.Status.OFFLINE, presence.status(silent));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(), "its tunnels may carry packets all the same");
-        pass(Duration.ofSeconds(2));
+        advance(Duration.ofSeconds(2));
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
     }
 }

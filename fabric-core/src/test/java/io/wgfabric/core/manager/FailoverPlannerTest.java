@@ -41,24 +41,24 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two hubs are the gateways of a phone and the routers of one site. */
-class FailoverTest {
+/** Tests failover between two hubs that are both gateways for a phone and subnet routers for one site. */
+class FailoverPlannerTest {
     private static final NodeId FIRST = NodeId.of(1);
     private static final NodeId SECOND = NodeId.of(2);
     private static final NodeId PHONE = NodeId.of(9);
     private static final Prefix POOL = Prefix.parse("10.0.0.0/24");
     private static final Prefix SITE = Prefix.parse("192.168.7.0/24");
-    private static final Endpoint HOME = Endpoint.parse("203.0.113.9:40000");
+    private static final Endpoint PHONE_ENDPOINT = Endpoint.parse("203.0.113.9:40000");
 
     private Instant now = Commands.START;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), () -> now);
     private final Presence presence = new Presence(() -> now);
-    private final Set<NodeId> unplugged = new HashSet<>();
+    private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
     private int requests;
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         submit(Commands.bootstrap(POOL.toString()));
         submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
         submit(new Commands().createToken(1, Role.PEER, 2));
@@ -87,7 +87,7 @@ class FailoverTest {
                 List.of(),
                 List.of(phone)));
         handshakes.put(FIRST, now);
-        pass(10, FIRST, SECOND);
+        advance(10, FIRST, SECOND);
     }
 
     @AfterEach
@@ -102,15 +102,19 @@ class FailoverTest {
                 .orThrow();
     }
 
-    private void pass(int seconds, NodeId... heard) {
+    private void advance(int seconds, NodeId... online) {
         for (int second = 0; second < seconds; second++) {
             now = now.plusSeconds(1);
-            for (NodeId node : heard) {
-                Heartbeat.Carrying carrying = new Heartbeat.Carrying(
-                        unplugged.contains(node) ? List.of(SITE) : List.of(),
+            for (NodeId node : online) {
+                Heartbeat.Carrying report = new Heartbeat.Carrying(
+                        linkDown.contains(node) ? List.of(SITE) : List.of(),
                         Stream.ofNullable(handshakes.get(node))
                                 .map(at -> new DeviceReport(
-                                        PHONE, HOME, Duration.between(at, now).toMillis(), 1, 1))
+                                        PHONE,
+                                        PHONE_ENDPOINT,
+                                        Duration.between(at, now).toMillis(),
+                                        1,
+                                        1))
                                 .toList());
                 presence.heard(
                         node,
@@ -128,13 +132,13 @@ class FailoverTest {
                                 null,
                                 null,
                                 null,
-                                carrying));
+                                report));
             }
-            new Failover(fabric.view(), presence).due().forEach(this::submit);
+            new FailoverPlanner(fabric.view(), presence).plan().forEach(this::submit);
         }
     }
 
-    private void assertCarries(NodeId router) {
+    private void assertActiveRouter(NodeId router) {
         assertEquals(
                 List.of(router),
                 Netmap.of(fabric.view()).orElseThrow().members().stream()
@@ -147,66 +151,67 @@ class FailoverTest {
         return fabric.view().node(id).orElseThrow();
     }
 
-    private List<HeartbeatAnswer.Call> calls(boolean led) {
-        return Objects.requireNonNull(new Failover(fabric.view(), presence).dutyOf(node(SECOND), led))
+    private List<HeartbeatAnswer.Call> devicesToReconnect(boolean hasLeader) {
+        return Objects.requireNonNull(
+                        new FailoverPlanner(fabric.view(), presence).monitoringFor(node(SECOND), hasLeader))
                 .calls();
     }
 
     @Test
-    void aSilentRouterIsReplaced_andStandsByWhenItIsBack() {
-        pass(5, SECOND);
-        assertCarries(FIRST);
-        pass(1, SECOND);
-        assertCarries(SECOND);
-        pass(60, FIRST, SECOND);
-        assertCarries(SECOND);
+    void silentRouterFailsOverWithoutFailback() {
+        advance(5, SECOND);
+        assertActiveRouter(FIRST);
+        advance(1, SECOND);
+        assertActiveRouter(SECOND);
+        advance(60, FIRST, SECOND);
+        assertActiveRouter(SECOND);
     }
 
     @Test
-    void aRouterWithoutALineIsReplacedOnlyByOneThatHasOne() {
-        unplugged.addAll(List.of(FIRST, SECOND));
-        pass(10, FIRST, SECOND);
-        assertCarries(FIRST);
-        unplugged.remove(SECOND);
-        pass(1, FIRST, SECOND);
-        assertCarries(SECOND);
+    void routerWithLinkDownFailsOverOnlyToHealthyRouter() {
+        linkDown.addAll(List.of(FIRST, SECOND));
+        advance(10, FIRST, SECOND);
+        assertActiveRouter(FIRST);
+        linkDown.remove(SECOND);
+        advance(1, FIRST, SECOND);
+        assertActiveRouter(SECOND);
     }
 
     @Test
-    void nothingMovesWhenTheManagersHearNeither() {
-        pass(1, SECOND);
-        pass(60);
-        pass(2, SECOND);
-        pass(10, FIRST, SECOND);
-        assertCarries(FIRST);
+    void noFailoverWhenAllRoutersAreSilent() {
+        advance(1, SECOND);
+        advance(60);
+        advance(2, SECOND);
+        advance(10, FIRST, SECOND);
+        assertActiveRouter(FIRST);
     }
 
     @Test
-    void quarantineAndRemovalHandOverInTheSameDecision() {
+    void quarantineAndRemovalFailOverAtomically() {
         submit(new Command.QuarantineNode(FIRST, "odd"));
-        assertCarries(SECOND);
+        assertActiveRouter(SECOND);
         submit(new Command.ReleaseNode(FIRST));
-        assertCarries(SECOND);
+        assertActiveRouter(SECOND);
         submit(new Command.RemoveNode(SECOND, "old"));
-        assertCarries(FIRST);
+        assertActiveRouter(FIRST);
     }
 
     @Test
-    void aDeviceIsCalled_andMovesOnlyWithAHandshake() {
-        assertEquals(List.of(), calls(true));
-        pass(6, SECOND);
-        assertEquals(List.of(new HeartbeatAnswer.Call(PHONE, HOME)), calls(true));
-        assertEquals(List.of(), calls(false));
+    void deviceMovesToNewGatewayOnlyAfterHandshake() {
+        assertEquals(List.of(), devicesToReconnect(true));
+        advance(6, SECOND);
+        assertEquals(List.of(new HeartbeatAnswer.Call(PHONE, PHONE_ENDPOINT)), devicesToReconnect(true));
+        assertEquals(List.of(), devicesToReconnect(false));
         assertEquals(FIRST, node(PHONE).routing().gateway());
 
         handshakes.put(SECOND, now);
-        pass(1, SECOND);
-        assertEquals(List.of(), calls(true));
-        pass(10, SECOND, FIRST);
+        advance(1, SECOND);
+        assertEquals(List.of(), devicesToReconnect(true));
+        advance(10, SECOND, FIRST);
         assertEquals(SECOND, node(PHONE).routing().gateway());
     }
 
-    private List<NodeId> hubsOfSpokes() {
+    private List<NodeId> activeHubs() {
         return Netmap.of(fabric.view()).orElseThrow().members().stream()
                 .filter(Netmap.Member::isHub)
                 .map(Netmap.Member::id)
@@ -214,24 +219,23 @@ class FailoverTest {
     }
 
     @Test
-    void spokesLeaveAHubThatIsLongSilentWhileAnotherIsHeard() {
+    void bypassesSilentHubWhileAnotherIsOnline() {
         NodeId third = NodeId.of(3);
         submit(new Commands().createToken(2, Role.PEER, 1));
         submit(Commands.joinNode(TokenId.of(2), 3, Role.PEER));
         submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
         submit(new Command.SetHub(third, true));
         submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
-        pass(5, FIRST, SECOND, third);
-        pass(30, FIRST, SECOND);
-        assertEquals(List.of(FIRST, SECOND, third), hubsOfSpokes(), "it may be starting again");
-        pass(15, FIRST, SECOND);
-        assertEquals(List.of(FIRST, SECOND), hubsOfSpokes());
-        pass(2, FIRST, SECOND, third);
-        assertEquals(List.of(FIRST, SECOND, third), hubsOfSpokes());
+        advance(5, FIRST, SECOND, third);
+        advance(30, FIRST, SECOND);
+        assertEquals(List.of(FIRST, SECOND, third), activeHubs(), "it may be starting again");
+        advance(15, FIRST, SECOND);
+        assertEquals(List.of(FIRST, SECOND), activeHubs());
+        advance(2, FIRST, SECOND, third);
+        assertEquals(List.of(FIRST, SECOND, third), activeHubs());
 
-        pass(60);
-        pass(4, FIRST);
-        assertEquals(
-                List.of(FIRST, SECOND, third), hubsOfSpokes(), "all were silent, so the managers' line had failed");
+        advance(60);
+        advance(4, FIRST);
+        assertEquals(List.of(FIRST, SECOND, third), activeHubs(), "all were silent, so the managers' line had failed");
     }
 }

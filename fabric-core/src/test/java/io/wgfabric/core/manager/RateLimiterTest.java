@@ -7,45 +7,45 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class SourceLimitTest {
+class RateLimiterTest {
     private static final int BURST = 40;
     private static final int PER_SECOND = 8;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final SourceLimit limit = new SourceLimit(nanos::get, BURST, PER_SECOND);
+    private final RateLimiter limiter = new RateLimiter(nanos::get, BURST, PER_SECOND);
 
     private void exhaust(String address) {
         for (int i = 0; i < BURST; i++) {
-            assertTrue(limit.take(address));
+            assertTrue(limiter.tryAcquire(address));
         }
-        assertFalse(limit.take(address));
+        assertFalse(limiter.tryAcquire(address));
     }
 
     @Test
-    void sourceThatAsksTooMuchWaitsAndOthersDoNot() {
+    void limitsEachSourceIndependently() {
         exhaust("192.0.2.1");
 
-        assertTrue(limit.take("192.0.2.2"));
+        assertTrue(limiter.tryAcquire("192.0.2.2"));
         nanos.addAndGet(1_000_000_000L);
         for (int i = 0; i < PER_SECOND; i++) {
-            assertTrue(limit.take("192.0.2.1"));
+            assertTrue(limiter.tryAcquire("192.0.2.1"));
         }
-        assertFalse(limit.take("192.0.2.1"));
+        assertFalse(limiter.tryAcquire("192.0.2.1"));
     }
 
     @Test
-    void addressesOfOneIpv6SubnetAreOneSource() {
+    void ipv6SubnetSharesOneBucket() {
         exhaust("2001:db8::1");
 
-        assertFalse(limit.take("2001:db8::2"));
-        assertTrue(limit.take("2001:db8:0:1::1"));
+        assertFalse(limiter.tryAcquire("2001:db8::2"));
+        assertTrue(limiter.tryAcquire("2001:db8:0:1::1"));
     }
 
     @Test
-    void tableIsBounded() {
+    void boundsNumberOfTrackedSources() {
         for (int i = 0; i < 20_000; i++) {
-            limit.take("10." + i / 65_536 + "." + i / 256 % 256 + "." + i % 256);
+            limiter.tryAcquire("10." + i / 65_536 + "." + i / 256 % 256 + "." + i % 256);
         }
-        assertEquals(10_000, limit.sources());
+        assertEquals(10_000, limiter.sourceCount());
     }
 }

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the quorum follows the membership. */
-class ConductorTest {
+/** Tests that the leader controller keeps the Raft voters in sync with the cluster's managers. */
+class LeaderControllerVotersTest {
     private static final InstantSource CLOCK = InstantSource.fixed(Commands.START);
     private static final String M1 = NodeId.of(1).text();
     private static final String M2 = NodeId.of(2).text();
@@ -36,13 +36,13 @@ class ConductorTest {
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
-    private final Conductor conductor = new Conductor(fabric, log(), new Presence(CLOCK), CLOCK);
+    private final LeaderController controller = new LeaderController(fabric, log(), new Presence(CLOCK), CLOCK);
     private int requests;
 
-    /** Returns a leader's log, of which only the quorum is real. */
+    /** Returns a stub leader log that reports the voters and records membership changes. */
     private ReplicatedLog log() {
         return (ReplicatedLog) Proxy.newProxyInstance(
-                ConductorTest.class.getClassLoader(),
+                LeaderControllerVotersTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
@@ -64,7 +64,7 @@ class ConductorTest {
     }
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         submit(Commands.SYSTEM, Commands.bootstrap("10.0.0.0/24"));
         TokenId token = TokenId.of(1);
         submit(Commands.SYSTEM, new Commands().createToken(1, Role.MGMT, 3));
@@ -81,36 +81,36 @@ class ConductorTest {
     }
 
     @Test
-    void quarantinedManagerLosesItsVote_andGetsItBackWhenItIsReleased() {
-        conductor.tick();
+    void quarantinedManagerLosesVoteUntilReleased() {
+        controller.tick();
         assertEquals(List.of(), changes);
         submit(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
-        conductor.tick();
+        controller.tick();
         assertEquals(List.of("removeVoter " + M3), changes);
         voters.remove(M3);
-        conductor.tick();
+        controller.tick();
         assertEquals(1, changes.size(), "nobody is quarantined and joins");
         submit(Commands.SYSTEM, new Command.ReleaseNode(NodeId.of(3)));
-        conductor.tick();
+        controller.tick();
         assertEquals("addVoter " + M3, changes.get(1));
     }
 
     @Test
-    void quarantinedManagerKeepsItsVote_whileTheOthersHaveNoMajorityWithoutIt() {
+    void quarantinedManagerKeepsVoteWhileNeededForQuorum() {
         connected.remove(M2);
         submit(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
-        conductor.tick();
+        controller.tick();
         assertEquals(List.of(), changes);
         connected.add(M2);
-        conductor.tick();
+        controller.tick();
         assertEquals(List.of("removeVoter " + M3), changes);
     }
 
     @Test
-    void removedManagerLosesItsVoteInAnyCase() {
+    void removedManagerAlwaysLosesVote() {
         connected.remove(M2);
         submit(Commands.SYSTEM, new Command.RemoveNode(NodeId.of(3), "test"));
-        conductor.tick();
+        controller.tick();
         assertEquals(List.of("removeVoter " + M3), changes);
     }
 }

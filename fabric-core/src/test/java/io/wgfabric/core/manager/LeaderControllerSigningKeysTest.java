@@ -24,16 +24,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when signing keys are used, and when the old ones go by themselves. */
-class ConductorKeysTest {
+/** Tests when the leader controller activates new signing keys and retires old ones. */
+class LeaderControllerSigningKeysTest {
     private static final Bytes ANY = Bytes.of(new byte[] {1});
-    private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final Duration ONE_MILLI = Duration.ofMillis(1);
 
     private Instant now = Commands.START;
     private final InstantSource clock = () -> now;
     private final InProcessLog log = new InProcessLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
-    private final Conductor conductor = new Conductor(fabric, log, new Presence(clock), clock);
+    private final LeaderController controller = new LeaderController(fabric, log, new Presence(clock), clock);
     private int requests;
 
     private void submit(Command command) {
@@ -44,7 +44,7 @@ class ConductorKeysTest {
     }
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         submit(Commands.bootstrap("10.0.0.0/24"));
         submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
     }
@@ -55,57 +55,57 @@ class ConductorKeysTest {
     }
 
     private void rotate(SigningKeyType key) {
-        boolean authority = key == SigningKeyType.AUTHORITY;
-        submit(new RotateSigningKey(
-                key, 2, 1, ANY, ANY, authority ? ANY : null, authority ? ANY : null, authority ? 1 : 0));
+        boolean isCa = key == SigningKeyType.AUTHORITY;
+        submit(new RotateSigningKey(key, 2, 1, ANY, ANY, isCa ? ANY : null, isCa ? ANY : null, isCa ? 1 : 0));
     }
 
-    private void expectAfter(Duration time, SigningKeyType key, int oldest, int used, int newest) {
-        now = now.plus(time);
-        conductor.tick();
+    private void expectAfter(Duration elapsed, SigningKeyType key, int oldest, int active, int newest) {
+        now = now.plus(elapsed);
+        controller.tick();
         SigningKeyGenerations keys = fabric.view().signingKeyGenerations(key);
-        assertEquals(new SigningKeyGenerations(oldest, used, newest, keys.since()), keys);
+        assertEquals(new SigningKeyGenerations(oldest, active, newest, keys.since()), keys);
     }
 
     @Test
-    void everyKeyIsKnownForAMomentAndThenUsed() {
+    void activatesNewKeyAfterDelay() {
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
-            expectAfter(Conductor.KEY_KNOWN.minus(MOMENT), key, 1, 1, 2);
-            expectAfter(MOMENT, key, 1, 2, 2);
+            expectAfter(LeaderController.KEY_ACTIVATION_DELAY.minus(ONE_MILLI), key, 1, 1, 2);
+            expectAfter(ONE_MILLI, key, 1, 2, 2);
         }
     }
 
     @Test
-    void oldKeyForConfigurationsGoesAfterAMinute() {
+    void retiresOldNetmapKeyAfterOverlap() {
         rotate(SigningKeyType.CONFIG);
-        expectAfter(Conductor.KEY_KNOWN, SigningKeyType.CONFIG, 1, 2, 2);
-        expectAfter(Conductor.CONFIG_OVERLAP.minus(MOMENT), SigningKeyType.CONFIG, 1, 2, 2);
-        expectAfter(MOMENT, SigningKeyType.CONFIG, 2, 2, 2);
+        expectAfter(LeaderController.KEY_ACTIVATION_DELAY, SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(LeaderController.NETMAP_KEY_OVERLAP.minus(ONE_MILLI), SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(ONE_MILLI, SigningKeyType.CONFIG, 2, 2, 2);
     }
 
     @Test
-    void oldAuthorityGoesWhenNoCertificateOfItCanBeRenewed() {
+    void retiresOldCaOnceItsCertificatesCannotBeRenewed() {
         rotate(SigningKeyType.AUTHORITY);
-        expectAfter(Conductor.KEY_KNOWN, SigningKeyType.AUTHORITY, 1, 2, 2);
-        assertEquals(Duration.ofDays(37), Conductor.AUTHORITY_OVERLAP);
-        expectAfter(Conductor.AUTHORITY_OVERLAP.minus(MOMENT), SigningKeyType.AUTHORITY, 1, 2, 2);
-        expectAfter(MOMENT, SigningKeyType.AUTHORITY, 2, 2, 2);
+        expectAfter(LeaderController.KEY_ACTIVATION_DELAY, SigningKeyType.AUTHORITY, 1, 2, 2);
+        assertEquals(Duration.ofDays(37), LeaderController.CA_OVERLAP);
+        expectAfter(LeaderController.CA_OVERLAP.minus(ONE_MILLI), SigningKeyType.AUTHORITY, 1, 2, 2);
+        expectAfter(ONE_MILLI, SigningKeyType.AUTHORITY, 2, 2, 2);
     }
 
     @Test
-    void oldKeysOfTokensStayAsLongAsTheirTokensAdmit() {
-        Duration life = Duration.ofDays(300);
-        submit(new InternalCommand.CreateToken(TokenId.of(1), Role.PEER, null, life, 0, new TreeSet<>(), null, false));
+    void keepsOldKeysWhileTheirTokensAreValid() {
+        Duration lifetime = Duration.ofDays(300);
+        submit(new InternalCommand.CreateToken(
+                TokenId.of(1), Role.PEER, null, lifetime, 0, new TreeSet<>(), null, false));
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
         }
-        now = now.plus(Conductor.KEY_KNOWN);
-        conductor.tick();
-        now = now.plus(Conductor.AUTHORITY_OVERLAP);
+        now = now.plus(LeaderController.KEY_ACTIVATION_DELAY);
+        controller.tick();
+        now = now.plus(LeaderController.CA_OVERLAP);
         expectAfter(Duration.ZERO, SigningKeyType.TOKEN, 1, 2, 2);
         expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 1, 2, 2);
-        expectAfter(life, SigningKeyType.TOKEN, 2, 2, 2);
+        expectAfter(lifetime, SigningKeyType.TOKEN, 2, 2, 2);
         expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 2, 2, 2);
     }
 }

@@ -24,17 +24,17 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class KeyAgesTest {
+class KeyRotationSchedulerTest {
     private static final Duration MONTH = Duration.ofDays(30);
-    private static final int NODES = KeyAges.SHARE * 2;
-    private static final int TOGETHER = 3;
+    private static final int NODES = KeyRotationScheduler.NODES_PER_ROTATION * 2;
+    private static final int BATCH_SIZE = 3;
 
     private final Commands commands = Commands.bootstrapped("10.0.0.0/24");
     private final Presence presence = new Presence(() -> Commands.START);
-    private final KeyAges ages = new KeyAges();
+    private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach
-    void nodesThatJoinedOneAfterTheOther() {
+    void joinNodesSequentially() {
         commands.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST))
                 .orThrow();
         TokenId token = commands.token(1, Role.PEER, 0);
@@ -48,39 +48,42 @@ class KeyAgesTest {
     }
 
     private List<NodeId> due(Instant now) {
-        return ages.due(new StateView(commands.state), presence, now).stream()
+        return scheduler.due(new StateView(commands.state), presence, now).stream()
                 .map(Node::id)
                 .toList();
     }
 
     @Test
-    void oldestKeysAreDueFirst_aFewAtATime() {
+    void rotatesOldestKeysFirstInBatches() {
         Instant firstDue = commands.node(NODES).keysValidSince().plus(MONTH);
         assertEquals(List.of(), due(firstDue.minusMillis(1)));
         assertEquals(List.of(NodeId.of(NODES)), due(firstDue));
         List<NodeId> later = due(firstDue.plus(MONTH));
-        assertEquals(TOGETHER, later.size());
+        assertEquals(BATCH_SIZE, later.size());
         assertEquals(NodeId.of(NODES), later.get(0));
     }
 
     @Test
-    void smallMeshesTurnOneNodeAtATime_largeOnesNoMoreThanABatch() {
-        assertEquals(1, KeyAges.together(1));
-        assertEquals(1, KeyAges.together(KeyAges.SHARE - 1));
-        assertEquals(2, KeyAges.together(KeyAges.SHARE));
-        assertEquals(KeyAges.BATCH, KeyAges.together(KeyAges.SHARE * KeyAges.BATCH));
-        assertEquals(KeyAges.BATCH, KeyAges.together(3_000));
+    void batchSizeGrowsWithMeshUpToLimit() {
+        assertEquals(1, KeyRotationScheduler.batchSize(1));
+        assertEquals(1, KeyRotationScheduler.batchSize(KeyRotationScheduler.NODES_PER_ROTATION - 1));
+        assertEquals(2, KeyRotationScheduler.batchSize(KeyRotationScheduler.NODES_PER_ROTATION));
+        assertEquals(
+                KeyRotationScheduler.MAX_BATCH_SIZE,
+                KeyRotationScheduler.batchSize(
+                        KeyRotationScheduler.NODES_PER_ROTATION * KeyRotationScheduler.MAX_BATCH_SIZE));
+        assertEquals(KeyRotationScheduler.MAX_BATCH_SIZE, KeyRotationScheduler.batchSize(3_000));
     }
 
     @Test
-    void nobodyIsDueWhileAnyoneRotates() {
+    void selectsNothingWhileRotationIsInProgress() {
         Instant now = commands.now.plus(MONTH).plus(MONTH);
         commands.apply(Commands.SYSTEM, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
         assertEquals(List.of(), due(now));
     }
 
     @Test
-    void whoIsAwayOrOutIsNotDue() {
+    void skipsOfflineAndQuarantinedNodes() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
@@ -91,7 +94,7 @@ class KeyAgesTest {
     }
 
     @Test
-    void whoTakesNoPartInTheMeshIsNotDue() {
+    void skipsNodesWithoutTunnel() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         presence.heard(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
@@ -99,25 +102,28 @@ class KeyAgesTest {
     }
 
     @Test
-    void rotationThatWasGivenUpIsTriedAgainAfterARest() {
+    void retriesAbortedRotationAfterDelay() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
-        ages.begin(new StateView(commands.state), NodeId.of(NODES), now);
-        assertFalse(due(now.plus(KeyAges.REST).minusMillis(1)).contains(NodeId.of(NODES)));
-        assertEquals(NodeId.of(NODES), due(now.plus(KeyAges.REST)).get(0));
+        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), now);
+        assertFalse(
+                due(now.plus(KeyRotationScheduler.RETRY_DELAY).minusMillis(1)).contains(NodeId.of(NODES)));
+        assertEquals(
+                NodeId.of(NODES),
+                due(now.plus(KeyRotationScheduler.RETRY_DELAY)).get(0));
     }
 
-    /** A node whose rotation was begun for another generation need not rest for this one. */
+    /** The retry delay does not apply to an attempt that was made for another PSK generation. */
     @Test
-    void keysOfAnotherGenerationOfPresharedKeysAreDueAtOnce() {
+    void newPskGenerationMakesKeysDueImmediately() {
         commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
-        ages.begin(new StateView(commands.state), NodeId.of(NODES), commands.now);
+        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
         commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
                 .orThrow();
         List<NodeId> due = due(commands.now);
-        assertEquals(TOGETHER, due.size());
+        assertEquals(BATCH_SIZE, due.size());
         assertEquals(NodeId.of(NODES), due.get(0));
-        ages.begin(new StateView(commands.state), NodeId.of(NODES), commands.now);
+        scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
         assertFalse(due(commands.now).contains(NodeId.of(NODES)));
         commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 0, null))
                 .orThrow();
@@ -125,7 +131,7 @@ class KeyAgesTest {
     }
 
     @Test
-    void withoutAPolicyNothingIsEverDue() {
+    void selectsNothingWithoutRotationInterval() {
         commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
         assertEquals(List.of(), due(commands.now.plus(Duration.ofDays(3650))));

@@ -1,0 +1,247 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatAnswer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects the active router for each subnet, the gateway for each device and the hubs that spokes use. The leader
+ * decides for all nodes because WireGuard routes an address to only one peer. Subnets never fail back automatically,
+ * since a move breaks the router's NAT connections. An instance evaluates a single view.
+ */
+public final class FailoverPlanner {
+    /** The heartbeat interval of a node that has a standby. */
+    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
+
+    /**
+     * How long a monitored node may be silent before it is considered failed. This exceeds the time it needs to switch
+     * away from a dead manager.
+     */
+    static final Duration SILENT_AFTER = Duration.ofSeconds(6);
+
+    /**
+     * How long a hub may be silent before spokes bypass it. Its interface may keep forwarding but learns no new keys,
+     * so joining or rotating nodes would be unreachable. This is longer than a restart, which drops no packets, and
+     * shorter than {@link LeaderController#SKIP_SILENT_AFTER}.
+     */
+    static final Duration BYPASS_AFTER = Duration.ofSeconds(40);
+
+    /** The health of a router for one subnet, from worst to best. */
+    private enum RouterHealth {
+        INACTIVE,
+        SILENT,
+        LINK_DOWN,
+        HEALTHY
+    }
+
+    private final FabricView view;
+    private final Presence presence;
+
+    public FailoverPlanner(FabricView view, Presence presence) {
+        this.view = view;
+        this.presence = presence;
+    }
+
+    /**
+     * Returns whether a node has a {@linkplain #monitoringFor monitoring assignment} or could get one without any
+     * action of its own.
+     */
+    public static boolean mayNeedMonitoring(Node node) {
+        return node.isGateway()
+                || !node.routing().offered().isEmpty()
+                || !node.routing().approved().isEmpty();
+    }
+
+    /**
+     * Returns the subnets and devices that a node must monitor, or null if there are none.
+     *
+     * @param hasLeader whether there is a leader; without one, routes could not follow a reconnected device
+     */
+    public HeartbeatAnswer.@Nullable Duty monitoringFor(Node node, boolean hasLeader) {
+        List<Prefix> shared = node.routing().approved().stream()
+                .filter(subnet -> subnet.length() > 0 && routersOf(subnet).size() > 1)
+                .toList();
+        if (!node.isActive() || (shared.isEmpty() && !node.isGateway())) {
+            return null;
+        }
+        return new HeartbeatAnswer.Duty(shared, hasLeader && node.isGateway() ? devicesToReconnect(node) : List.of());
+    }
+
+    /**
+     * Returns the devices whose gateway has failed. A single gateway reconnects all of them, because two would compete
+     * for the sessions.
+     */
+    private List<HeartbeatAnswer.Call> devicesToReconnect(Node gateway) {
+        List<NodeId> live = liveGateways();
+        if (live.indexOf(gateway.id()) != 0) {
+            return List.of();
+        }
+        return view.nodes().stream()
+                .flatMap(node -> liveSession(node).stream())
+                .filter(session -> !live.contains(session.gateway()))
+                .map(session -> new HeartbeatAnswer.Call(
+                        session.report().device(), session.report().endpoint()))
+                .toList();
+    }
+
+    /** Returns the failover commands to submit. */
+    List<Command> plan() {
+        List<Command> commands = new ArrayList<>();
+        view.routers().stream()
+                .flatMap(router -> Stream.ofNullable(router.routing().standby()))
+                .flatMap(List::stream)
+                .distinct()
+                .forEach(subnet -> betterRouter(subnet)
+                        .ifPresent(router -> commands.add(new InternalCommand.UseRouter(router.id(), subnet))));
+        for (NodeId gateway : liveGateways()) {
+            List<NodeId> moved = view.nodes().stream()
+                    .filter(node -> !gateway.equals(node.routing().gateway())
+                            && liveSession(node)
+                                    .filter(session -> session.gateway().equals(gateway))
+                                    .isPresent())
+                    .map(Node::id)
+                    .toList();
+            if (!moved.isEmpty()) {
+                commands.add(new InternalCommand.MoveDevices(gateway, moved));
+            }
+        }
+        commands.addAll(planHubBypasses());
+        return commands;
+    }
+
+    private List<Command> planHubBypasses() {
+        boolean bypassEnabled = view.cluster()
+                .filter(cluster -> cluster.level() >= Levels.TENANTS
+                        && cluster.meshSettings().topology() == Topology.HUB)
+                .isPresent();
+        boolean hasHealthyHub = bypassEnabled && view.routers().stream().anyMatch(this::isStableHub);
+        List<Command> commands = new ArrayList<>();
+        for (Node hub : view.routers()) {
+            if (hub.routing().isBypassed()) {
+                if (!bypassEnabled
+                        || hub.isGateway()
+                        || (presence.last(hub.id()).isPresent() && !isSilent(hub))) {
+                    commands.add(new InternalCommand.BypassHub(hub.id(), false));
+                }
+            } else if (hasHealthyHub
+                    && hub.isActive()
+                    && hub.isHub()
+                    && !hub.isGateway()
+                    && presence.silence(hub.id()).compareTo(BYPASS_AFTER) >= 0) {
+                commands.add(new InternalCommand.BypassHub(hub.id(), true));
+            }
+        }
+        return commands;
+    }
+
+    /**
+     * Returns whether a hub is forwarding and has sent heartbeats for long enough that those of other live hubs would
+     * have arrived too.
+     */
+    private boolean isStableHub(Node hub) {
+        return hub.isActive()
+                && hub.isHub()
+                && !hub.routing().isBypassed()
+                && !isSilent(hub)
+                && presence.last(hub.id())
+                        .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
+                                && !last.since().plus(Presence.OFFLINE_AFTER).isAfter(last.at()))
+                        .isPresent();
+    }
+
+    /** Returns a router that is healthier than the subnet's active router, if there is one. */
+    private Optional<Node> betterRouter(Prefix subnet) {
+        List<Node> routers = routersOf(subnet);
+        RouterHealth current = routers.stream()
+                .filter(router -> router.routing().activeRoutes().contains(subnet))
+                .map(router -> health(router, subnet))
+                .findAny()
+                .orElse(RouterHealth.INACTIVE);
+        return routers.stream()
+                .max(Comparator.comparing(router -> health(router, subnet)))
+                .filter(best -> health(best, subnet).compareTo(current) > 0
+                        && (current != RouterHealth.SILENT || isStable(best)));
+    }
+
+    /**
+     * Returns whether a router has sent heartbeats both recently and continuously. If routers fall silent or return
+     * together, the managers' connection failed, not the routers.
+     */
+    private boolean isStable(Node router) {
+        return router.isDevice()
+                || presence.last(router.id())
+                        .filter(last -> presence.silence(router.id()).compareTo(HEARTBEAT_INTERVAL.multipliedBy(2)) < 0
+                                && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
+                        .isPresent();
+    }
+
+    private List<Node> routersOf(Prefix subnet) {
+        return view.routers().stream()
+                .filter(router -> router.routing().approved().contains(subnet))
+                .toList();
+    }
+
+    private RouterHealth health(Node router, Prefix subnet) {
+        if (!router.isActive()) {
+            return RouterHealth.INACTIVE;
+        }
+        if (router.isDevice() ? liveSession(router).isEmpty() : isSilent(router)) {
+            return RouterHealth.SILENT;
+        }
+        // A router that has not reported a working link ranks no higher than one whose link is down.
+        return router.isDevice()
+                        || forwardingReport(router)
+                                .filter(report -> !report.unreachable().contains(subnet))
+                                .isPresent()
+                        || isActiveWithoutReport(router, subnet)
+                ? RouterHealth.HEALTHY
+                : RouterHealth.LINK_DOWN;
+    }
+
+    /**
+     * Returns whether a router is active for a subnet but has not reported its link state, as happens after an agent
+     * restart.
+     */
+    private boolean isActiveWithoutReport(Node router, Prefix subnet) {
+        return forwardingReport(router).isEmpty()
+                && router.routing().activeRoutes().contains(subnet);
+    }
+
+    private Optional<Heartbeat.Carrying> forwardingReport(Node node) {
+        return presence.last(node.id()).map(last -> last.heartbeat().carrying());
+    }
+
+    private boolean isSilent(Node node) {
+        return presence.silence(node.id())
+                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : Presence.OFFLINE_AFTER)
+                >= 0;
+    }
+
+    private List<NodeId> liveGateways() {
+        return view.routers().stream()
+                .filter(node -> node.isActive() && node.isGateway() && !isSilent(node))
+                .map(Node::id)
+                .toList();
+    }
+
+    private Optional<Presence.Visit> liveSession(Node node) {
+        return node.isDevice() && node.isActive()
+                ? presence.visit(node.id()).filter(session -> session.isLive(presence.now()))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,116 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.MeshSettings;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.PresharedKeyState;
+import io.wgfabric.core.presence.Presence;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects nodes for automatic key rotation: those whose keys are older than {@link MeshSettings#rotateEvery} or do not
+ * use the active PSK generation ({@link PresharedKeyState}).
+ *
+ * <p>Batches are small, take the oldest keys first and start only while no rotation is in progress, because every other
+ * node must switch interfaces and handshake with each node in the batch. Confined to the leader controller's thread.
+ */
+final class KeyRotationScheduler {
+    /** The maximum number of rotations that start together. */
+    static final int MAX_BATCH_SIZE = 8;
+
+    /** The batch grows by one for every this many nodes in the mesh. */
+    static final int NODES_PER_ROTATION = 16;
+
+    /** The minimum delay between rotation attempts for one node, after which an aborted rotation is retried. */
+    static final Duration RETRY_DELAY = Duration.ofMinutes(10);
+
+    private final Map<NodeId, Attempt> attempts = new HashMap<>();
+
+    /** @param generation the PSK generation that was active at the time */
+    private record Attempt(Instant startedAt, int generation) {}
+
+    /**
+     * Returns the nodes that should start a key rotation.
+     *
+     * @param now the current time, on the same clock as the state's timestamps
+     */
+    List<Node> due(FabricView view, Presence presence, Instant now) {
+        Duration maxAge = view.cluster()
+                .map(Cluster::meshSettings)
+                .map(MeshSettings::rotateEvery)
+                .orElse(null);
+        int generation = activePskGeneration(view);
+        attempts.keySet().removeIf(id -> view.node(id).isEmpty());
+        // Use a single pass: there may be thousands of nodes, and this runs five times per second.
+        List<Node> candidates = new ArrayList<>();
+        int active = 0;
+        for (Node node : view.nodes()) {
+            if (node.rotation() != null) {
+                return List.of();
+            }
+            if (node.isActive() && !node.isDevice()) {
+                active++;
+                if (isOld(node, maxAge, now) || hasStalePsk(node, generation)) {
+                    candidates.add(node);
+                }
+            }
+        }
+        return candidates.stream()
+                .filter(node -> mayRetry(node, maxAge, generation, now))
+                .filter(node -> presence.hasTunnel(node.id()))
+                // An offline node cannot rotate; it becomes due when it returns.
+                .filter(node -> presence.status(node.id()) == Presence.Status.ONLINE)
+                .sorted(Comparator.comparing(Node::keysValidSince))
+                .limit(batchSize(active))
+                .toList();
+    }
+
+    /** Returns the number of rotations that start together in a mesh of the given size. */
+    static int batchSize(int nodes) {
+        return Math.min(MAX_BATCH_SIZE, 1 + nodes / NODES_PER_ROTATION);
+    }
+
+    private static int activePskGeneration(FabricView view) {
+        return view.cluster()
+                .map(Cluster::presharedKeys)
+                .map(PresharedKeyState::activeGeneration)
+                .orElse(0);
+    }
+
+    private static boolean isOld(Node node, @Nullable Duration maxAge, Instant now) {
+        return maxAge != null && !node.keysValidSince().plus(maxAge).isAfter(now);
+    }
+
+    private static boolean hasStalePsk(Node node, int generation) {
+        return node.keys().generation(InterfaceSlot.MAIN) != generation
+                || node.keys().generation(InterfaceSlot.SPARE) != generation;
+    }
+
+    /** Returns whether a node's retry delay has elapsed. Attempts for another PSK generation are ignored. */
+    private boolean mayRetry(Node node, @Nullable Duration maxAge, int generation, Instant now) {
+        Attempt last = attempts.get(node.id());
+        Duration delay = maxAge != null && maxAge.compareTo(RETRY_DELAY) < 0 ? maxAge : RETRY_DELAY;
+        return last == null
+                || last.generation() != generation
+                || !last.startedAt().plus(delay).isAfter(now);
+    }
+
+    void recordAttempt(FabricView view, NodeId node, Instant now) {
+        attempts.put(node, new Attempt(now, activePskGeneration(view)));
+    }
+
+    /** Clears all recorded attempts after a loss of leadership. */
+    void reset() {
+        attempts.clear();
+    }
+}
