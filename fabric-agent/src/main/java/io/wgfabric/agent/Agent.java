@@ -385,7 +385,7 @@ public final class Agent implements AutoCloseable {
         tunnel.apply(plan.changes());
         host.followNames(current);
         Convergence before = reporting.progress();
-        reporting.report(before.after(current.edition(), plan, before.vitals(), before.looked()), false);
+        reporting.report(before.after(current.stateVersion(), plan, before.vitals(), before.looked()), false);
         if (plan.settles()) {
             focus.settle(current);
         }
@@ -448,7 +448,8 @@ public final class Agent implements AutoCloseable {
         gateway.keep(current, self, desired.mtu(), networks);
         host.follow(current, self, networks.isHere());
         Convergence before = reporting.progress();
-        Convergence after = before.after(current.edition(), plan, Vitals.of(current, paths.chosen(), actual, now), now);
+        Convergence after =
+                before.after(current.stateVersion(), plan, Vitals.of(current, paths.chosen(), actual, now), now);
         reporting.report(after, current.isRotating());
         if (plan.changes().isEmpty()) {
             publishNextKey(self, actual);

@@ -172,7 +172,7 @@ final class DesiredNetworks {
 
     /** Returns the networks behind nodes that a spoke is not told of, without its own networks. */
     private static List<Prefix> beyond(Netmap netmap, Member self, Surroundings around) {
-        return netmap.routesBeyondHubs().stream()
+        return netmap.routesViaHubs().stream()
                 .filter(route -> !routes(self).contains(route) && !around.isAttached(route))
                 .toList();
     }
@@ -190,12 +190,12 @@ final class DesiredNetworks {
 
     /** Returns the packets that the access policy lets in to this node; null for all packets. */
     static PacketFilter.@Nullable Scope admitted(Netmap netmap, Member self) {
-        List<FilterRule> rules = netmap.filterOf(self).orElse(null);
+        List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
         if (rules == null) {
             return null;
         }
         List<Prefix> elsewhere = new ArrayList<>(netmap.pools());
-        elsewhere.addAll(netmap.routesBeyondHubs());
+        elsewhere.addAll(netmap.routesViaHubs());
         netmap.members().stream()
                 .filter(other -> !other.id().equals(self.id()))
                 .flatMap(other -> routes(other).stream())
@@ -319,7 +319,7 @@ final class DesiredNetworks {
                 allowed,
                 other.keys().main(),
                 pairUsesSpare ? other.keys().spare() : null,
-                self.isOut() || other.isOut() ? ActualNetwork.SPARE : ActualNetwork.MAIN,
+                self.isOnSpare() || other.isOnSpare() ? ActualNetwork.SPARE : ActualNetwork.MAIN,
                 path.initiator(),
                 candidate == null ? null : candidate.main(),
                 candidate == null ? null : candidate.spare(),

@@ -49,7 +49,7 @@ public final class ExitChoice {
                             + " that, and an operator approves it with 'fabric node routes'");
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
-        if (netmap.isHubbed() && !hub && !exit.isHub()) {
+        if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
             throw new IOException("node " + exit.name() + " is reached through a hub alone, and an exit node has to be"
                     + " reached directly: choose a hub");
         }

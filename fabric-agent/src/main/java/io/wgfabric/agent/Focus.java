@@ -100,7 +100,7 @@ final class Focus {
         Netmap before = settled;
         settled = null;
         int nodes = current.members().size();
-        Duration period = self.isPlain() ? Pace.shorter(Paths.askedAfter(nodes), LONGEST) : Pace.REPAIR;
+        Duration period = self.isPlainPeer() ? Pace.shorter(Paths.askedAfter(nodes), LONGEST) : Pace.REPAIR;
         boolean round = untilRound(now).isZero();
         boolean all = widened.getAndSet(false) || (round && (now - allNanos >= period.toNanos() || !isAtRest(nodes)));
         Set<NodeId> named = new HashSet<>(restless);
@@ -138,7 +138,7 @@ final class Focus {
             return null;
         }
         if (before == current && named.isEmpty()) {
-            Netmap none = current.only(member -> false);
+            Netmap none = current.filterMembers(member -> false);
             return new Part(none, none, List.of(), true);
         }
         List<Member> gone = new ArrayList<>();
@@ -150,12 +150,12 @@ final class Focus {
             return null;
         }
         changed.forEach(member -> named.add(member.id()));
-        Netmap looked = current.only(member -> member.isHub() || named.contains(member.id()));
-        return new Part(looked, looked.only(member -> !isShared(member, self)), gone, false);
+        Netmap looked = current.filterMembers(member -> member.isHub() || named.contains(member.id()));
+        return new Part(looked, looked.filterMembers(member -> !isShared(member, self)), gone, false);
     }
 
     private static boolean isShared(Member member, Member self) {
-        return member.id().equals(self.id()) || !member.isPlain();
+        return member.id().equals(self.id()) || !member.isPlainPeer();
     }
 
     /** Walks two lists in the order of ids. A delta leaves the members that it does not name the same objects. */

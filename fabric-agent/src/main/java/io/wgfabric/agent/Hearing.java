@@ -3,8 +3,8 @@ package io.wgfabric.agent;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -53,19 +53,19 @@ final class Hearing implements AutoCloseable {
      */
     void restore(SignedNetmap stored, List<String> preferredManagers) {
         try {
-            NetmapVerifier.Restored found = guard.restore(stored);
-            if (found.damage() != null) {
+            NetmapVerifier.RestoreResult found = guard.restore(stored);
+            if (found.error() != null) {
                 LOGGER.log(
                         Level.WARNING,
                         "of the stored configuration only what is before its damage is used: {0}",
-                        found.damage());
+                        found.error());
             }
             Netmap restored = found.verified().netmap();
             netmap = restored;
             Set<String> managers = new LinkedHashSet<>(preferredManagers);
             managers.addAll(restored.managerApis());
             client.setManagers(List.copyOf(managers));
-            client.setWithin(restored.managersWithin());
+            client.setWithin(restored.managerOverlayApis());
         } catch (CryptoException e) {
             LOGGER.log(Level.ERROR, "the stored configuration is not used, waiting for a manager: {0}", e.getMessage());
         }
@@ -156,7 +156,7 @@ final class Hearing implements AutoCloseable {
         }
         quarantined = null;
         client.setManagers(offered.managerApis());
-        client.setWithin(offered.managersWithin());
+        client.setWithin(offered.managerOverlayApis());
         news.run();
     }
 
@@ -186,7 +186,7 @@ final class Hearing implements AutoCloseable {
             try {
                 accept(admission.admit());
                 return true;
-            } catch (GapException e) {
+            } catch (NetmapGapException e) {
                 LOGGER.log(Level.INFO, "asking for the whole configuration: {0}", e.getMessage());
             } catch (CryptoException e) {
                 LOGGER.log(Level.WARNING, "refused a configuration and keep the one I have: {0}", e.getMessage());

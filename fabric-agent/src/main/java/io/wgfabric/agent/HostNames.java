@@ -74,7 +74,7 @@ final class HostNames {
         scope = new NameServer.Scope(netmap, others);
         List<String> domains = Stream.concat(
                         NameServer.ownDomains(netmap).stream(),
-                        netmap.names().upstreams().stream().map(DnsSettings.Upstream::domain))
+                        netmap.dnsOrDefault().upstreams().stream().map(DnsSettings.Upstream::domain))
                 .distinct()
                 .toList();
         Told wanted = new Told(resolver, link.getIndex(), named ? domains : List.of());

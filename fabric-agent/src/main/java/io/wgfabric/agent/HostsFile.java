@@ -90,7 +90,7 @@ final class HostsFile {
             String before = block;
             if (netmap == null
                     || kept == null
-                    || !netmap.names().equals(kept.names())
+                    || !netmap.dnsOrDefault().equals(kept.dnsOrDefault())
                     || written.size() > 2 * netmap.members().size()) {
                 written.clear();
             }
@@ -155,7 +155,7 @@ final class HostsFile {
 
     /** @param known the lines of members in this domain; a delta leaves those that it does not name the same objects */
     private static String lines(Netmap netmap, IdentityHashMap<Member, String> known) {
-        DnsSettings dns = netmap.names();
+        DnsSettings dns = netmap.dnsOrDefault();
         StringBuilder lines = new StringBuilder(128 * netmap.members().size());
         for (Member member : netmap.members()) {
             lines.append(known.computeIfAbsent(member, each -> {

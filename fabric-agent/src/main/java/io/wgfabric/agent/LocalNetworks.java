@@ -53,7 +53,7 @@ final class LocalNetworks {
             asked.add(all.get(Math.floorMod(turn + i, all.size())).id());
         }
         String now = isHere()
-                ? HostNetworks.strays(netmap.only(member -> asked.contains(member.id())), self)
+                ? HostNetworks.strays(netmap.filterMembers(member -> asked.contains(member.id())), self)
                         .orElse("")
                 : "";
         if (!now.isEmpty() && !now.equals(strays)) {

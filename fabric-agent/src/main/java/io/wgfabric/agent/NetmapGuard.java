@@ -5,8 +5,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -84,7 +84,7 @@ public final class NetmapGuard {
             return "";
         }
         String query = "?epoch=" + newest.epoch() + "&revision=" + newest.revision();
-        if (current == null || !current.edition().equals(newest) || needsFull || full) {
+        if (current == null || !current.stateVersion().equals(newest) || needsFull || full) {
             return query;
         }
         return query + "&signer=" + current.signer();
@@ -96,19 +96,19 @@ public final class NetmapGuard {
      *
      * @throws CryptoException if nothing of it is to be believed
      */
-    synchronized NetmapVerifier.Restored restore(SignedNetmap stored) {
-        NetmapVerifier.Restored restored = store.takeOver(stored)
-                .map(verified ->
-                        new NetmapVerifier.Restored(verified, stored.deltas().size(), null))
+    synchronized NetmapVerifier.RestoreResult restore(SignedNetmap stored) {
+        NetmapVerifier.RestoreResult restored = store.takeOver(stored)
+                .map(verified -> new NetmapVerifier.RestoreResult(
+                        verified, stored.deltas().size(), null))
                 .orElseGet(() -> verifier.restore(stored));
         VerifiedNetmap verified = restored.verified();
         requireMine(verified.netmap());
         store.keepNetmap(new SignedNetmap(stored.base(), stored.deltas().subList(0, restored.deltas())));
         have = verified;
-        if (seen.isBefore(verified.edition())) {
-            seen = verified.edition();
+        if (seen.isBefore(verified.stateVersion())) {
+            seen = verified.stateVersion();
         }
-        signersFrom = Math.max(signersFrom, verified.netmap().signersFrom());
+        signersFrom = Math.max(signersFrom, verified.netmap().minSignerGeneration());
         return restored;
     }
 
@@ -118,7 +118,7 @@ public final class NetmapGuard {
      * says, and needs not be told.
      */
     private void follow(Netmap netmap) throws IOException {
-        TrustBundle next = netmap.authorities() == null ? null : verifier.after(netmap);
+        TrustBundle next = netmap.authorities() == null ? null : verifier.trustBundleAfter(netmap);
         if (next != null && store.identity().role() == Role.PEER && !next.equals(store.authorities())) {
             store.believe(next);
         }
@@ -140,17 +140,17 @@ public final class NetmapGuard {
         try {
             offered = verifier.verify(signed, signersFrom);
             requireMine(offered.netmap());
-            requireNotOlder(offered.edition());
+            requireNotOlder(offered.stateVersion());
         } catch (CryptoException e) {
             refused.incrementAndGet();
             throw e;
         }
-        store.saveNetmap(signed, offered.edition());
+        store.saveNetmap(signed, offered.stateVersion());
         have = offered;
-        seen = offered.edition();
+        seen = offered.stateVersion();
         needsFull = false;
         follow(offered.netmap());
-        signersFrom = Math.max(signersFrom, offered.netmap().signersFrom());
+        signersFrom = Math.max(signersFrom, offered.netmap().minSignerGeneration());
         return offered.netmap();
     }
 
@@ -178,19 +178,19 @@ public final class NetmapGuard {
      *
      * @param line {@link io.wgfabric.core.netmap.SignedDelta#line}
      * @throws CryptoException if it is not to be believed, or leads to nothing newer; the message says why
-     * @throws GapException if it does not lead on from what the node has: it needs a full one
+     * @throws NetmapGapException if it does not lead on from what the node has: it needs a full one
      * @throws IOException if it cannot be stored; then it was not admitted
      */
     public synchronized Netmap admitDelta(String line) throws IOException {
         VerifiedNetmap current = have;
-        if (current == null || current.edition().isBefore(seen)) {
+        if (current == null || current.stateVersion().isBefore(seen)) {
             needsFull = true;
-            throw new GapException("the node has no configuration that a delta could follow");
+            throw new NetmapGapException("the node has no configuration that a delta could follow");
         }
         VerifiedNetmap next;
         try {
-            next = verifier.follow(current, line, signersFrom);
-        } catch (GapException e) {
+            next = verifier.applyDelta(current, line, signersFrom);
+        } catch (NetmapGapException e) {
             needsFull = true;
             throw e;
         } catch (CryptoException e) {
@@ -199,7 +199,7 @@ public final class NetmapGuard {
         }
         store.appendDelta(line);
         have = next;
-        seen = next.edition();
+        seen = next.stateVersion();
         needsFull = store.growth() > maxGrowth;
         return next.netmap();
     }

@@ -31,7 +31,7 @@ public final class NodeClients {
                     .verified()
                     .netmap();
             client.setManagers(netmap.managerApis());
-            client.setWithin(netmap.managersWithin());
+            client.setWithin(netmap.managerOverlayApis());
         } catch (CryptoException e) {
             // The managers of the join may still be there.
             return client;

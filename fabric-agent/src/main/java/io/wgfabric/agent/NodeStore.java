@@ -466,7 +466,7 @@ public final class NodeStore {
     /** Returns the newest edition that was ever admitted here. */
     StateVersion seen() throws IOException {
         StateVersion saved = Files.exists(folder.resolve(SEEN)) ? read(SEEN, StateVersion.class) : StateVersion.NONE;
-        StateVersion claimed = netmap().map(SignedNetmap::claimed).orElse(StateVersion.NONE);
+        StateVersion claimed = netmap().map(SignedNetmap::unverifiedVersion).orElse(StateVersion.NONE);
         return saved.isBefore(claimed) ? claimed : saved;
     }
 

@@ -88,14 +88,14 @@ final class PairKeys {
      * Asks for the keys that a configuration needs and that are missing; does nothing if it is the same one as before.
      */
     void follow(Netmap netmap, Member member) throws IOException {
-        if (netmap.edition().equals(followed)) {
+        if (netmap.stateVersion().equals(followed)) {
             return;
         }
         needed = needed(netmap, member);
         if (!needed.containsAll(known.keySet())) {
             change(Map.of());
         }
-        followed = netmap.edition();
+        followed = netmap.stateVersion();
         if (!missing().isEmpty()) {
             talking.execute(this::ask);
         }
@@ -108,7 +108,7 @@ final class PairKeys {
     static Set<Pair> needed(Netmap netmap, Member self) {
         Set<Pair> pairs = new LinkedHashSet<>();
         for (Member other : netmap.agents()) {
-            boolean spokes = netmap.isHubbed() && !self.isHub() && !other.isHub();
+            boolean spokes = netmap.isHubAndSpoke() && !self.isHub() && !other.isHub();
             if (other.id().equals(self.id()) || spokes) {
                 continue;
             }

@@ -370,7 +370,7 @@ final class Reporting {
                 now.vitals().livePeers(),
                 traffic,
                 renewal.authority(),
-                have != null && have.edition().equals(now.applied()) ? have.digest() : null,
+                have != null && have.stateVersion().equals(now.applied()) ? have.digest() : null,
                 hearing.refused(),
                 now.awaited(),
                 pairs,

@@ -207,7 +207,7 @@ final class Watch implements AutoCloseable {
         if (text.startsWith(SIGN_OF_LIFE)) {
             return true;
         }
-        if (SignedDelta.isLikely(text)) {
+        if (SignedDelta.hasDeltaFraming(text)) {
             return listener.delta(text);
         }
         Line line;

@@ -17,9 +17,9 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.DigestedNetmap;
-import io.wgfabric.core.netmap.GapException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -126,7 +126,7 @@ class DeltaStoreTest {
         assertThrows(CryptoException.class, () -> guard.admit(full(1)));
         assertEquals(4, guard.refused());
         assertFalse(guard.needsFull());
-        assertThrows(GapException.class, () -> guard.admitDelta(delta(3, 4)));
+        assertThrows(NetmapGapException.class, () -> guard.admitDelta(delta(3, 4)));
         assertEquals(4, guard.refused(), "a gap is nobody's fault");
         assertTrue(guard.needsFull());
 
@@ -199,10 +199,10 @@ class DeltaStoreTest {
             damaged[at] ^= 0x55;
             Files.write(file(), damaged);
             NetmapGuard restarted = guard();
-            NetmapVerifier.Restored found =
+            NetmapVerifier.RestoreResult found =
                     restarted.restore(new NodeStore(folder).netmap().orElseThrow());
             assertEquals(at < second ? 1 : 2, have(restarted), "damaged at " + at);
-            if (found.damage() == null) {
+            if (found.error() == null) {
                 assertEquals(whole.length - 1, at, "the end of the last line looks like a line that was cut");
             }
         }
@@ -213,7 +213,7 @@ class DeltaStoreTest {
         NetmapGuard restarted = restored();
         assertEquals(edition(3), restarted.seen(), "what was seen lasts");
         assertEquals("?epoch=1&revision=3", restarted.query(false), "a full one, and none that is older");
-        assertThrows(GapException.class, () -> restarted.admitDelta(delta(3, 4)));
+        assertThrows(NetmapGapException.class, () -> restarted.admitDelta(delta(3, 4)));
         restarted.admit(full(4));
         restarted.admitDelta(delta(4, 5));
         assertEquals(5, have(restored()));
@@ -250,7 +250,7 @@ class DeltaStoreTest {
     @Test
     void withoutAConfigurationADeltaIsAGap() throws IOException {
         NetmapGuard guard = guard();
-        assertThrows(GapException.class, () -> guard.admitDelta(delta(1, 2)));
+        assertThrows(NetmapGapException.class, () -> guard.admitDelta(delta(1, 2)));
         assertNull(guard.have());
         assertEquals("", guard.query(false));
     }

@@ -306,7 +306,7 @@ class DesiredNetworksTest {
                 null,
                 null,
                 Topology.HUB,
-                new Netmap.Spoke(self.id(), List.of(Prefix.parse("192.168.7.0/24"))));
+                new Netmap.SpokeConfig(self.id(), List.of(Prefix.parse("192.168.7.0/24"))));
         DesiredNetwork network = DesiredNetworks.of(netmap, self, ownKeys);
         assertEquals(1, network.peers().size());
         assertEquals(

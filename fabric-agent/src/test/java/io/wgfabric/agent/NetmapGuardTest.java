@@ -73,7 +73,7 @@ class NetmapGuardTest {
         NetmapGuard guard = guard();
         guard.admit(netmap(1, 900));
 
-        assertEquals(edition(2, 40), guard.admit(netmap(2, 40)).edition());
+        assertEquals(edition(2, 40), guard.admit(netmap(2, 40)).stateVersion());
         assertEquals(edition(2, 40), guard.seen());
     }
 
@@ -81,7 +81,7 @@ class NetmapGuardTest {
     void whatWasSignedForAnotherNodeIsRefused() throws IOException {
         NetmapGuard guard = guard();
         for (long receiver = 1; receiver <= 2; receiver++) {
-            Netmap.Spoke spoke = new Netmap.Spoke(NodeId.of(receiver), List.of());
+            Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(NodeId.of(receiver), List.of());
             String signed = signer.sign(new Netmap(
                     CLUSTER, 1, new Revision(receiver), 1420, List.of(), List.of(), null, null, Topology.HUB, spoke));
             if (receiver == 1) {
@@ -113,8 +113,8 @@ class NetmapGuardTest {
         guard.admit(netmap(2, 40));
 
         assertThrows(CryptoException.class, () -> guard.admit(netmap(2, 39)));
-        assertEquals(edition(2, 40), guard.admit(netmap(2, 40)).edition());
-        assertEquals(edition(2, 41), guard.admit(netmap(2, 41)).edition());
+        assertEquals(edition(2, 40), guard.admit(netmap(2, 40)).stateVersion());
+        assertEquals(edition(2, 41), guard.admit(netmap(2, 41)).stateVersion());
     }
 
     @Test

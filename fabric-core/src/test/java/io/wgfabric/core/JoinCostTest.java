@@ -163,13 +163,13 @@ class JoinCostTest {
         VerifiedNetmap verified = verifier.verify(published().signed(), 1);
         int commandsBefore = commands;
         long commandBytesBefore = commandBytes;
-        long signatures = fabric.keyring().signer().signatures();
+        long signatures = fabric.keyring().signer().signatureCount();
         long decodes = StateCodec.decodeCount();
         long deltaBytes = 0;
         long managerAllocation = 0;
         long watcherAllocation = 0;
         for (int i = 0; i < JOINS; i++) {
-            StateVersion previousVersion = published().edition();
+            StateVersion previousVersion = published().stateVersion();
             long allocatedBefore = allocated();
             join();
             PublishedNetmap current = published();
@@ -177,10 +177,10 @@ class JoinCostTest {
             for (int watcher = 0; watcher < WATCHERS; watcher++) {
                 current = published();
             }
-            PublishedNetmap.Delta delta = Objects.requireNonNull(current.after(previousVersion));
+            PublishedNetmap.PublishedDelta delta = Objects.requireNonNull(current.nextDelta(previousVersion));
             deltaBytes += delta.line().length;
             allocatedBefore = allocated();
-            verified = verifier.follow(verified, delta.text(), 1);
+            verified = verifier.applyDelta(verified, delta.text(), 1);
             watcherAllocation += allocated() - allocatedBefore;
         }
         assertEquals(joined, verified.netmap().members().size());
@@ -188,7 +188,7 @@ class JoinCostTest {
                 (double) (commands - commandsBefore) / JOINS,
                 (double) (commandBytes - commandBytesBefore) / JOINS,
                 (double) (StateCodec.decodeCount() - decodes) / JOINS,
-                (double) (fabric.keyring().signer().signatures() - signatures) / JOINS,
+                (double) (fabric.keyring().signer().signatureCount() - signatures) / JOINS,
                 (double) deltaBytes / JOINS,
                 (double) managerAllocation / JOINS,
                 (double) watcherAllocation / JOINS);
@@ -285,14 +285,14 @@ class JoinCostTest {
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
                 submit(new SetMeshPolicy(new MeshSettings(topology, null)));
                 Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
-                long signaturesBefore = fabric.keyring().signer().signatures();
+                long signaturesBefore = fabric.keyring().signer().signatureCount();
                 IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()
                         .flatMap(entry -> Stream.ofNullable(entry.getValue()
-                                .after(before.getOrDefault(entry.getKey(), entry.getValue())
-                                        .edition())))
+                                .nextDelta(before.getOrDefault(entry.getKey(), entry.getValue())
+                                        .stateVersion())))
                         .mapToInt(delta -> delta.line().length)
                         .summaryStatistics();
-                long signatures = fabric.keyring().signer().signatures() - signaturesBefore;
+                long signatures = fabric.keyring().signer().signatureCount() - signaturesBefore;
                 System.out.printf(
                         "figure: a rule among %d in a %s: %d signatures, %d bytes to each of %d%n",
                         size, topology.text(), signatures, bytes.getMax(), bytes.getCount());

@@ -80,7 +80,7 @@ public final class NameServer implements AutoCloseable {
      * pool that does not end at a label has none, since that would take in addresses of others.
      */
     public static List<String> ownDomains(Netmap netmap) {
-        List<String> domains = new ArrayList<>(List.of(netmap.names().domain()));
+        List<String> domains = new ArrayList<>(List.of(netmap.dnsOrDefault().domain()));
         for (Prefix pool : netmap.pools()) {
             int bits = pool.isV4() ? 8 : 4;
             String hex = HexFormat.of().formatHex(pool.address().bytes());
@@ -148,7 +148,7 @@ public final class NameServer implements AutoCloseable {
     private boolean isGuest(Netmap netmap, Address from) {
         // The limit takes all addresses of an IPv6 /64 for one source, so it gets the last bytes, as one of IPv4.
         byte[] bytes = from.bytes();
-        return (isShared(netmap) || (netmap.isHubbed() && netmap.spoke() == null))
+        return (isShared(netmap) || (netmap.isHubAndSpoke() && netmap.spoke() == null))
                 && netmap.pools().stream().anyMatch(pool -> pool.contains(from))
                 && limit.tryAcquire(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
                         .toString());

@@ -36,7 +36,7 @@ final class Zone {
 
     Zone(Netmap netmap) {
         this.netmap = netmap;
-        DnsSettings dns = netmap.names();
+        DnsSettings dns = netmap.dnsOrDefault();
         domain = absolute(dns.domain());
         apexes = NameServer.ownDomains(netmap).stream().map(Zone::absolute).toList();
 
@@ -100,7 +100,7 @@ final class Zone {
     @Nullable List<Record> find(Name name, int type, @Nullable Member asker) {
         List<Record> all = records.get(name);
         Member node = nodes.get(name);
-        if (all == null || (asker != null && node != null && !netmap.opensAny(asker, node))) {
+        if (all == null || (asker != null && node != null && !netmap.allowsAnyPort(asker, node))) {
             return null;
         }
         List<Record> found = new ArrayList<>();

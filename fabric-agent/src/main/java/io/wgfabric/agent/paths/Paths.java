@@ -114,7 +114,7 @@ public final class Paths {
                 round.pause = AT_REST;
                 Path path = round.path(other);
                 Path before = path == null ? chosen.remove(other.id()) : chosen.put(other.id(), path);
-                more |= !other.isPlain() ? !Objects.equals(before, path) : !Objects.equals(via(before), via(path));
+                more |= !other.isPlainPeer() ? !Objects.equals(before, path) : !Objects.equals(via(before), via(path));
                 if (round.pause.compareTo(AT_REST) < 0 || round.hasFallen(other.id())) {
                     restless.add(other.id());
                 }
@@ -147,7 +147,7 @@ public final class Paths {
      */
     public boolean welcome(Netmap netmap, List<Member> newcomers, Member self, Instant now) {
         boolean plain = restless.isEmpty()
-                && (self.isHub() || !netmap.isHubbed())
+                && (self.isHub() || !netmap.isHubAndSpoke())
                 && newcomers.stream()
                         .allMatch(other ->
                                 !pairs.containsKey(other.id()) && meetsAnyway(self, other) && !initiates(self, other));

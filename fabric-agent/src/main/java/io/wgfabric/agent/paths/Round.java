@@ -104,7 +104,7 @@ final class Round {
         relays = new Relays(part);
         this.netmap = netmap;
         size = netmap.agents().size();
-        isSpoke = netmap.isHubbed() && !self.isHub();
+        isSpoke = netmap.isHubAndSpoke() && !self.isHub();
         hear(part);
         alive = relays.first(Integer.MAX_VALUE).stream().filter(this::isAlive).toList();
         hub = isSpoke ? relays.hubOf(self.id(), this::isAlive).orElse(null) : null;
@@ -120,7 +120,7 @@ final class Round {
      */
     private boolean isInside(Address address) {
         return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
-                && (netmap.isHubbed()
+                && (netmap.isHubAndSpoke()
                         || netmap.members().stream()
                                 .anyMatch(member -> member.addresses().contains(address)));
     }

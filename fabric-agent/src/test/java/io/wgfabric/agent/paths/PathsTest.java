@@ -195,7 +195,7 @@ class PathsTest {
         ActualNetwork actual = new ActualNetwork(
                 new ActualPlane(true, true, 1420, key(99), 51820, Set.of(), end.peers, Map.of()), ActualPlane.absent());
         Predicate<Member> concernsMore = one -> end.paths.decide(
-                all, all.only(each -> each.isHub() || each.equals(one)), left, actual, node -> Echo.NONE, now);
+                all, all.filterMembers(each -> each.isHub() || each.equals(one)), left, actual, node -> Echo.NONE, now);
 
         assertEquals(Set.of(right.id()), end.paths.restless());
         assertFalse(concernsMore.test(later));

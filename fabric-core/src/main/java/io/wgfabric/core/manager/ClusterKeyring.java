@@ -141,7 +141,7 @@ public final class ClusterKeyring {
 
     private static TrustState loadTrust(FabricView view) {
         return new TrustState(
-                view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.authorities(view)));
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.caCertificates(view)));
     }
 
     private static UnsealedKeys unsealKeys(

@@ -22,7 +22,7 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.netmap.NetmapViews;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import io.wgfabric.core.presence.Presence;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
@@ -430,7 +430,7 @@ public final class LeaderController {
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .filter(node -> !node.isDevice() && NetmapViews.concerns(view, rotating, node))
+                .filter(node -> !node.isDevice() && SpokeNetmapFactory.affects(view, rotating, node))
                 .map(Node::id)
                 .filter(id -> !isConverged(id, target))
                 .toList();

@@ -5,8 +5,8 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
-import io.wgfabric.core.netmap.NetmapViews;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +26,7 @@ public final class NetmapPublisher {
     private final Supplier<NetmapSigner> signers;
     private final NetmapCache shared = new NetmapCache(Netmap::of);
     private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
-    private volatile @Nullable NetmapViews spokeNetmaps;
+    private volatile @Nullable SpokeNetmapFactory spokeNetmaps;
 
     /** @param signers supplies the current signer */
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
@@ -74,7 +74,7 @@ public final class NetmapPublisher {
     }
 
     private NetmapCache cacheFor(FabricView view, NodeId node) {
-        return NetmapViews.isSpoke(view, node)
+        return SpokeNetmapFactory.isSpoke(view, node)
                 ? spokes.computeIfAbsent(
                         node,
                         id -> new NetmapCache(
@@ -84,14 +84,14 @@ public final class NetmapPublisher {
 
     /** Evicts the cached netmaps of nodes that are no longer spokes. */
     public void retain(FabricView view) {
-        spokes.keySet().removeIf(node -> !NetmapViews.isSpoke(view, node));
+        spokes.keySet().removeIf(node -> !SpokeNetmapFactory.isSpoke(view, node));
     }
 
     /** Returns the spoke netmap factory for a view, cached across spokes. */
-    private NetmapViews spokeNetmaps(FabricView view) {
-        NetmapViews cached = spokeNetmaps;
-        if (cached == null || !cached.edition().equals(view.stateVersion())) {
-            cached = NetmapViews.of(view);
+    private SpokeNetmapFactory spokeNetmaps(FabricView view) {
+        SpokeNetmapFactory cached = spokeNetmaps;
+        if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {
+            cached = SpokeNetmapFactory.of(view);
             spokeNetmaps = cached;
         }
         return cached;
@@ -120,7 +120,7 @@ public final class NetmapPublisher {
 
         private boolean isUsable(
                 CachedNetmap cached, StateVersion minVersion, FabricView view, StateVersion nodeVersion) {
-            boolean behindNode = cached.published().edition().isBefore(nodeVersion)
+            boolean behindNode = cached.published().stateVersion().isBefore(nodeVersion)
                     && !view.stateVersion().isBefore(nodeVersion);
             return cached.published().signer() == signers.get()
                     && !cached.checkedAt().isBefore(minVersion)
@@ -132,14 +132,14 @@ public final class NetmapPublisher {
             NetmapSigner signer = signers.get();
             if (cached == null) {
                 cached = new CachedNetmap(
-                        PublishedNetmap.begin(netmaps.apply(view).orElseThrow(), signer), view.stateVersion());
+                        PublishedNetmap.of(netmaps.apply(view).orElseThrow(), signer), view.stateVersion());
             } else if (!isUsable(cached, minVersion, view, nodeVersion)
                     && !view.stateVersion().isBefore(cached.checkedAt())) {
                 PublishedNetmap previous = cached.published();
                 Netmap current = netmaps.apply(view).orElseThrow();
-                boolean changed = signer != previous.signer() || !current.saysTheSameAs(previous.netmap());
-                boolean behindNode = previous.edition().isBefore(nodeVersion)
-                        && !current.edition().isBefore(nodeVersion);
+                boolean changed = signer != previous.signer() || !current.contentEquals(previous.netmap());
+                boolean behindNode = previous.stateVersion().isBefore(nodeVersion)
+                        && !current.stateVersion().isBefore(nodeVersion);
                 cached = new CachedNetmap(
                         changed || behindNode ? previous.next(current, signer) : previous, view.stateVersion());
             }
@@ -152,7 +152,7 @@ public final class NetmapPublisher {
         }
 
         private synchronized PublishedNetmap compact(PublishedNetmap published) {
-            PublishedNetmap compacted = published.whole();
+            PublishedNetmap compacted = published.rebase();
             CachedNetmap cached = latest;
             if (cached != null && cached.published() == published) {
                 latest = new CachedNetmap(compacted, cached.checkedAt());

@@ -132,7 +132,7 @@ public final class SigningKeyRotation {
      */
     private CertificateAuthority activeCa(FabricView view) {
         CertificateAuthority ca = keyring.ca();
-        Bytes activeCertificate = Netmap.authorities(view).get(0).certificate();
+        Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new RejectedException(new Rejection(
                     Reason.SEALING_OUTDATED, "this manager cannot open the newest authority's key yet; ask again"));

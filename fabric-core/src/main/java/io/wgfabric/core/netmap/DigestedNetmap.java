@@ -13,13 +13,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A netmap with a digest of what it says, its revision left out: SHA-256 over the hash of the header and those of the
- * members, in their order. The hashes are kept, so that after a change only what changed is encoded and hashed again.
- * Immutable.
+ * A netmap with a digest of its content, excluding the revision. The digest is the SHA-256 of the header hash followed
+ * by the member hashes. Member hashes are cached, so that an update rehashes only the changed members. Immutable.
  */
 public final class DigestedNetmap {
     private final Netmap netmap;
-    /** The hashes of the members, in their order. */
+    /** The hash of each member, in member order. */
     private final List<byte[]> hashes;
 
     private final Bytes digest;
@@ -46,47 +45,48 @@ public final class DigestedNetmap {
         return digest;
     }
 
-    /** Returns a later netmap with its digest. */
+    /** Digests a newer netmap, reusing the hashes of unchanged members. */
     public DigestedNetmap next(Netmap newer) {
-        List<byte[]> next = new ArrayList<>(newer.members().size());
-        int at = 0;
+        List<byte[]> nextHashes = new ArrayList<>(newer.members().size());
+        int index = 0;
         for (Member member : newer.members()) {
-            while (at < hashes.size() && netmap.members().get(at).id().compareTo(member.id()) < 0) {
-                at++;
+            while (index < hashes.size() && netmap.members().get(index).id().compareTo(member.id()) < 0) {
+                index++;
             }
-            boolean same = at < hashes.size() && netmap.members().get(at).equals(member);
-            next.add(same ? hashes.get(at) : hash(member));
+            boolean unchanged =
+                    index < hashes.size() && netmap.members().get(index).equals(member);
+            nextHashes.add(unchanged ? hashes.get(index) : hash(member));
         }
-        return new DigestedNetmap(newer, next);
+        return new DigestedNetmap(newer, nextHashes);
     }
 
-    /** Applies a delta. The caller checks whether it may be applied, and whether it leads where it should. */
+    /** Applies a delta. The caller must check that the delta is applicable and that the resulting digest matches. */
     public DigestedNetmap apply(NetmapDelta delta) {
         Set<NodeId> removed = new HashSet<>(delta.removed());
         TreeMap<NodeId, Member> changed = new TreeMap<>();
         delta.changed().forEach(member -> changed.put(member.id(), member));
         List<Member> members = new ArrayList<>(hashes.size() + changed.size());
-        List<byte[]> next = new ArrayList<>(hashes.size() + changed.size());
+        List<byte[]> nextHashes = new ArrayList<>(hashes.size() + changed.size());
         for (int i = 0; i < hashes.size(); i++) {
             Member member = netmap.members().get(i);
             while (!changed.isEmpty() && changed.firstKey().compareTo(member.id()) <= 0) {
-                add(changed.pollFirstEntry().getValue(), members, next);
+                add(changed.pollFirstEntry().getValue(), members, nextHashes);
             }
             boolean replaced =
                     !members.isEmpty() && members.get(members.size() - 1).id().equals(member.id());
             if (!replaced && !removed.contains(member.id())) {
                 members.add(member);
-                next.add(hashes.get(i));
+                nextHashes.add(hashes.get(i));
             }
         }
-        changed.values().forEach(member -> add(member, members, next));
+        changed.values().forEach(member -> add(member, members, nextHashes));
         Netmap header = delta.header() == null ? netmap : delta.header();
-        return new DigestedNetmap(header.with(delta.revision(), members), next);
+        return new DigestedNetmap(header.with(delta.revision(), members), nextHashes);
     }
 
-    private static void add(Member member, List<Member> members, List<byte[]> next) {
+    private static void add(Member member, List<Member> members, List<byte[]> nextHashes) {
         members.add(member);
-        next.add(hash(member));
+        nextHashes.add(hash(member));
     }
 
     private static byte[] hash(Object value) {

@@ -46,23 +46,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of a mesh: all active nodes, the receiver among them. It is the same for every node of the mesh, so
- * that one encoding and one signature serve all of them, however many they are; each computes its own part. Only in a
- * hub topology a node that is no hub gets one of its own ({@link NetmapViews}), since what concerns other such nodes
- * does not concern it.
+ * The network configuration that managers send to agents, listing all active nodes including the receiver. In a full
+ * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
+ * hub-and-spoke topology each spoke gets its own ({@link SpokeNetmapFactory}), which omits the other spokes.
  *
- * @param revision the revision of the state that it shows; a node refuses one that is older than what it has
- * @param members the nodes in the order of their ids
- * @param oldestSigner the oldest generation of keys that sign configurations; those before it are retired for good.
- *     Null, as first written, for 1
- * @param authorities those of the cluster that are to be believed from now on, and no others, the one that issues
- *     first; null, as first written, while the first one was not rotated
- * @param topology null, as first written, for {@link Topology#MESH}
- * @param spoke the one node that it is for; null, as first written, for all
- * @param rules the rules of the access policy, with each group's members in its place; null, as first written, for
- *     none: each node lets in all others
- * @param dns null, as first written, for {@link DnsSettings#DEFAULT}
- * @param gateways null while the cluster never had a gateway
+ * <p>Fields added after the first version are null when they have their default value.
+ *
+ * @param revision the state revision; a node rejects a netmap older than its current one
+ * @param members the nodes, sorted by ID
+ * @param oldestSigner the oldest trusted generation of the netmap signing key; earlier ones are permanently retired.
+ *     Null for 1
+ * @param authorities the only CAs to trust from now on, the active one first; null until the first CA rotation
+ * @param topology null for {@link Topology#MESH}
+ * @param spoke the spoke that this netmap is for; null if it is shared
+ * @param rules the ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
+ * @param dns null for {@link DnsSettings#DEFAULT}
+ * @param gateways null if the cluster has never had a gateway
  */
 public record Netmap(
         ClusterId cluster,
@@ -74,13 +73,11 @@ public record Netmap(
         @Nullable Integer oldestSigner,
         @Nullable List<CaCertificate> authorities,
         @Nullable Topology topology,
-        @Nullable Spoke spoke,
+        @Nullable SpokeConfig spoke,
         @Nullable List<AccessRule> rules,
         @Nullable DnsSettings dns,
         @Nullable GatewaySettings gateways) {
-    /**
-     * The MTU that fits into an Ethernet frame over IPv6 with WireGuard's 60 bytes and to spare, as wg-quick has it.
-     */
+    /** The default MTU, as in wg-quick: a 1,500-byte Ethernet payload minus the IPv6 and WireGuard overhead. */
     public static final int DEFAULT_MTU = 1420;
 
     public Netmap {
@@ -92,7 +89,7 @@ public record Netmap(
         rules = rules == null ? null : List.copyOf(rules);
     }
 
-    /** Makes the configuration of a cluster without an access policy. */
+    /** Creates a netmap without an access policy. */
     public Netmap(
             ClusterId cluster,
             long epoch,
@@ -103,7 +100,7 @@ public record Netmap(
             @Nullable Integer oldestSigner,
             @Nullable List<CaCertificate> authorities,
             @Nullable Topology topology,
-            @Nullable Spoke spoke) {
+            @Nullable SpokeConfig spoke) {
         this(
                 cluster,
                 epoch,
@@ -120,34 +117,34 @@ public record Netmap(
                 null);
     }
 
-    /** Makes the configuration of a mesh in a cluster whose first key is not retired. */
+    /** Creates a full-mesh netmap for a cluster whose first signing key is not retired. */
     public Netmap(ClusterId cluster, long epoch, Revision revision, int mtu, List<Prefix> pools, List<Member> members) {
         this(cluster, epoch, revision, mtu, pools, members, null, null, null, null);
     }
 
     /**
-     * The part that makes a netmap the configuration of one node, which talks to hubs alone.
+     * The part of a netmap that is specific to one spoke, a node that has tunnels only to hubs.
      *
-     * @param receiver the node that it is for; no other may use it
-     * @param routes the networks behind nodes that it is not told of
-     * @param filter the rules by which it lets packets in, since it does not know who the others are; null while there
-     *     is no access policy
+     * @param receiver the only node that may use the netmap
+     * @param routes the subnet routes of nodes that the netmap omits
+     * @param filter the precomputed packet filter, since a spoke does not know the other nodes; null if there is no
+     *     access policy
      */
-    public record Spoke(
+    public record SpokeConfig(
             NodeId receiver, List<Prefix> routes, @Nullable List<FilterRule> filter) {
-        public Spoke {
+        public SpokeConfig {
             routes = List.copyOf(routes);
             filter = filter == null ? null : List.copyOf(filter);
         }
 
-        /** Makes the part for a cluster without an access policy. */
-        public Spoke(NodeId receiver, List<Prefix> routes) {
+        /** Creates a spoke configuration without a packet filter. */
+        public SpokeConfig(NodeId receiver, List<Prefix> routes) {
             this(receiver, routes, null);
         }
     }
 
-    /** Returns the rules by which a node of it lets packets in; empty if it lets in everything. */
-    public Optional<List<FilterRule>> filterOf(Member self) {
+    /** Returns the inbound packet filter rules of a member, or an empty optional if all traffic is allowed. */
+    public Optional<List<FilterRule>> filterRulesFor(Member self) {
         if (spoke != null) {
             return Optional.ofNullable(spoke.filter());
         }
@@ -156,68 +153,68 @@ public record Netmap(
         }
         PacketFilterCompiler filters = new PacketFilterCompiler(
                 rules, members.stream().map(Member::party).toList(), pools);
-        List<FilterRule> filter = new ArrayList<>(filters.compile(self.party(), self.behind()));
+        List<FilterRule> filter = new ArrayList<>(filters.compile(self.party(), self.subnetRoutes()));
         if (self.isGateway()) {
             filter.addAll(filters.compileForDevices(
                     devices().stream().map(Member::party).toList(),
                     devices().stream()
-                            .flatMap(device -> device.behind().stream())
+                            .flatMap(device -> device.subnetRoutes().stream())
                             .toList()));
         }
         return Optional.of(filter);
     }
 
-    /** Returns the members that have an agent, and so have tunnels with each other. */
+    /** Returns the members that run an agent, and therefore have tunnels to each other. */
     public List<Member> agents() {
         return gateways == null
                 ? members
                 : members.stream().filter(member -> !member.isDevice()).toList();
     }
 
-    /** Returns the members that are reached through gateways. */
+    /** Returns the devices, which are reached through gateways. */
     public List<Member> devices() {
         return gateways == null
                 ? List.of()
                 : members.stream().filter(Member::isDevice).toList();
     }
 
-    /** Whether the access policy opens any port of one node to another. */
-    public boolean opensAny(Member from, Member to) {
+    /** Returns whether the access policy allows one member to connect to any port of another. */
+    public boolean allowsAnyPort(Member from, Member to) {
         FlowEndpoint source = from.party();
         FlowEndpoint target = to.party();
         return rules == null
                 || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
     }
 
-    /** Whether nodes have a tunnel with the hubs alone. */
-    public boolean isHubbed() {
+    /** Returns whether the topology is hub-and-spoke. */
+    public boolean isHubAndSpoke() {
         return topology == Topology.HUB;
     }
 
-    /** Returns the names by which nodes are found, beside their own. */
-    public DnsSettings names() {
+    /** Returns the DNS domain and custom records, or the defaults if none are set. */
+    public DnsSettings dnsOrDefault() {
         return dns == null ? DnsSettings.DEFAULT : dns;
     }
 
-    /** Whether the keys of any node are being rotated. */
+    /** Returns whether any member has a key rotation in progress. */
     public boolean isRotating() {
         return members.stream().anyMatch(member -> member.rotation() != null);
     }
 
-    /** Returns the oldest generation of keys that is still believed. */
-    public int signersFrom() {
+    /** Returns the oldest trusted generation of the netmap signing key. */
+    public int minSignerGeneration() {
         return oldestSigner == null ? 1 : oldestSigner;
     }
 
     /**
-     * A node as others need to know it.
+     * A node's entry in the netmap.
      *
-     * @param joined the time when it joined, in milliseconds: the newer one of a pair initiates
-     * @param api the address of its REST interface, if it is a manager
-     * @param hub whether it was told to forward between others, or not to; absent for what its role says
-     * @param routes the networks behind it that are sent to it; absent if there are none
-     * @param tags those of its tags that the access policy names; absent if there are none
-     * @param gateway the gateway that carries a device; a gateway names itself; absent for other nodes
+     * @param joined the join time, with millisecond precision; the newer node of a pair initiates the handshake
+     * @param api the REST API address of a manager
+     * @param hub whether the node was explicitly made a hub or not; null for its role's default
+     * @param routes the subnets currently routed to the node; null if there are none
+     * @param tags the node's tags that the access policy references; null if there are none
+     * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
      */
     public record Member(
             NodeId id,
@@ -244,7 +241,7 @@ public record Netmap(
             routes = routes == null ? null : List.copyOf(routes);
         }
 
-        /** Makes a node without tags. */
+        /** Creates a member without tags. */
         public Member(
                 NodeId id,
                 NodeName name,
@@ -260,7 +257,7 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
         }
 
-        /** Makes a node that forwards nothing. */
+        /** Creates a member without a hub setting or subnet routes. */
         public Member(
                 NodeId id,
                 NodeName name,
@@ -274,12 +271,12 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
         }
 
-        /** @param tagged the tags that the access policy names */
-        static Member of(Node node, Set<String> tagged) {
+        /** @param policyTags the tags that the access policy references */
+        static Member of(Node node, Set<String> policyTags) {
             @Nullable SortedSet<String> tags = null;
-            if (!Collections.disjoint(node.tags(), tagged)) {
+            if (!Collections.disjoint(node.tags(), policyTags)) {
                 tags = new TreeSet<>(node.tags());
-                tags.retainAll(tagged);
+                tags.retainAll(policyTags);
             }
             return new Member(
                     node.id(),
@@ -303,23 +300,26 @@ public record Netmap(
             return role == Role.DEVICE;
         }
 
-        /** Whether other nodes need only an entry for it: no route, no rule, no second plane and no other entry. */
-        public boolean isPlain() {
+        /**
+         * Returns whether other nodes need only a WireGuard peer entry for this member: no routes, rules, spare slot or
+         * changes to other peers.
+         */
+        public boolean isPlainPeer() {
             return role == Role.PEER && !isHub() && routes == null && rotation == null;
         }
 
-        /** Whether devices connect to it, as {@link Node#isGateway()} has it. */
+        /** Returns whether devices connect through this member. Mirrors {@link Node#isGateway()}. */
         public boolean isGateway() {
             return id.equals(gateway) && isHub();
         }
 
-        /** Returns its addresses and the networks behind it. */
+        /** Returns this member's overlay addresses and subnet routes. */
         public List<Prefix> prefixes() {
-            return Stream.concat(addresses.stream().map(Address::toPrefix), behind().stream())
+            return Stream.concat(addresses.stream().map(Address::toPrefix), subnetRoutes().stream())
                     .toList();
         }
 
-        private List<Prefix> behind() {
+        private List<Prefix> subnetRoutes() {
             return routes == null ? List.of() : routes;
         }
 
@@ -327,38 +327,38 @@ public record Netmap(
             return FlowEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 
-        /** Whether it forwards between others, as {@link Node#isHub()} has it. */
+        /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
         public boolean isHub() {
             return !endpoints.addresses().isEmpty() && (hub == null ? role == Role.MGMT : hub);
         }
 
-        /** Whether pairs with this node belong on the spare plane. */
-        public boolean isOut() {
+        /** Returns whether tunnels to this member should currently carry traffic on the spare interface slot. */
+        public boolean isOnSpare() {
             return rotation != null && rotation.isOnSpare();
         }
 
-        /** Whether pairs with this node need the spare plane at all. */
+        /** Returns whether tunnels to this member need the spare interface slot to be configured. */
         public boolean usesSpare() {
             return rotation != null && rotation.usesSpare();
         }
     }
 
-    /** Returns the mesh at this view; empty before the cluster was bootstrapped. */
+    /** Builds the shared netmap for a view, or returns empty before bootstrap. */
     public static Optional<Netmap> of(FabricView view) {
         return view.cluster().map(cluster -> {
-            Set<String> tagged = tagged(cluster);
+            Set<String> policyTags = policyTags(cluster);
             return of(
                     cluster,
                     view,
                     view.nodes().stream()
                             .filter(Node::isActive)
-                            .map(node -> Member.of(node, tagged))
+                            .map(node -> Member.of(node, policyTags))
                             .toList());
         });
     }
 
-    /** Returns the tags that the access policy names; nobody is told of others. */
-    static Set<String> tagged(Cluster cluster) {
+    /** Returns the tags that the access policy references. Netmaps omit all other tags. */
+    static Set<String> policyTags(Cluster cluster) {
         return cluster.accessPolicy().stream()
                 .flatMap(policy -> policy.expandedRules().stream())
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
@@ -377,7 +377,7 @@ public record Netmap(
                 cluster.pools(),
                 members,
                 oldest == 1 ? null : oldest,
-                view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : authorities(view),
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : caCertificates(view),
                 cluster.meshSettings().topology() == Topology.MESH
                         ? null
                         : cluster.meshSettings().topology(),
@@ -388,11 +388,11 @@ public record Netmap(
     }
 
     /**
-     * Returns the authorities of a state, the one that issues first.
+     * Returns the CA certificates in a view, the active one first.
      *
-     * @throws CryptoException if there is no cluster yet, or the state lacks a certificate
+     * @throws CryptoException if the cluster is not bootstrapped or a certificate is missing
      */
-    public static List<CaCertificate> authorities(FabricView view) {
+    public static List<CaCertificate> caCertificates(FabricView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
@@ -401,41 +401,41 @@ public record Netmap(
         }
         CaCertificate next = new CaCertificate(
                 keys.newest(),
-                published(view, SigningRules.nameOf(SigningKeyType.AUTHORITY, keys.newest())),
-                published(view, SigningRules.crossOf(keys.newest())));
+                certificate(view, SigningRules.nameOf(SigningKeyType.AUTHORITY, keys.newest())),
+                certificate(view, SigningRules.crossOf(keys.newest())));
         return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
     }
 
-    private static Bytes published(FabricView view, String name) {
+    private static Bytes certificate(FabricView view, String name) {
         return view.publicKey(name)
                 .orElseThrow(() -> new CryptoException("the state has no certificate '" + name + "'"));
     }
 
-    /** Returns the edition, which tells an older configuration from a newer one. */
-    public StateVersion edition() {
+    /** Returns the state version, which orders netmaps. */
+    public StateVersion stateVersion() {
         return new StateVersion(epoch, revision);
     }
 
-    /** Returns all but the members and the revision: it changes seldom, while members come and go. */
+    /** Returns this netmap without its members and revision, the part that rarely changes. */
     public Netmap header() {
         return with(Revision.ZERO, List.of());
     }
 
     /**
-     * Returns the part that says of whom and for whom it is, and whom to believe: a node is told of a change of that by
-     * a full configuration alone.
+     * Returns the fields that identify the cluster, the receiver and the trusted keys. Only a full netmap may change
+     * them, never a delta.
      */
-    Netmap trusts() {
-        Spoke alone = spoke == null ? null : new Spoke(spoke.receiver(), List.of());
+    Netmap trustFields() {
+        SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());
         return new Netmap(
-                cluster, epoch, Revision.ZERO, 0, List.of(), List.of(), oldestSigner, authorities, null, alone);
+                cluster, epoch, Revision.ZERO, 0, List.of(), List.of(), oldestSigner, authorities, null, receiverOnly);
     }
 
     Netmap with(Revision newRevision, List<Member> newMembers) {
         return with(newRevision, newMembers, spoke);
     }
 
-    Netmap with(Revision newRevision, List<Member> newMembers, @Nullable Spoke newSpoke) {
+    Netmap with(Revision newRevision, List<Member> newMembers, @Nullable SpokeConfig newSpoke) {
         return new Netmap(
                 cluster,
                 epoch,
@@ -453,14 +453,15 @@ public record Netmap(
     }
 
     /**
-     * Whether a node may use it: a configuration that was signed for another node leaves out nodes that this one needs.
+     * Returns whether a node may use this netmap. One that was signed for another spoke omits members that the node
+     * needs.
      */
     public boolean isFor(NodeId node) {
         return spoke == null || spoke.receiver().equals(node);
     }
 
-    /** Returns the networks behind nodes that the receiver is not told of; some hub carries them. */
-    public List<Prefix> routesBeyondHubs() {
+    /** Returns the subnet routes of nodes that this netmap omits, which are reached through a hub. */
+    public List<Prefix> routesViaHubs() {
         return spoke == null ? List.of() : spoke.routes();
     }
 
@@ -473,21 +474,21 @@ public record Netmap(
         return Optional.empty();
     }
 
-    /** Returns this configuration with some of its members, for work that concerns no others. */
-    public Netmap only(Predicate<Member> kept) {
-        return with(revision, members.stream().filter(kept).toList());
+    /** Returns a copy with only the members that match a predicate. */
+    public Netmap filterMembers(Predicate<Member> predicate) {
+        return with(revision, members.stream().filter(predicate).toList());
     }
 
-    /** Returns {@code HOST:PORT} of every manager's REST interface. */
+    /** Returns the {@code HOST:PORT} of every manager's REST API. */
     public List<String> managerApis() {
         return members.stream().map(Member::api).filter(Objects::nonNull).toList();
     }
 
     /**
-     * Returns the addresses at which managers answer within the fabric, {@code HOST:PORT}; one that listens at a single
-     * address does not answer there.
+     * Returns the {@code HOST:PORT} of every manager's REST API on the overlay network. A manager that listens on a
+     * single address is not reachable there.
      */
-    public List<String> managersWithin() {
+    public List<String> managerOverlayApis() {
         return members.stream()
                 .filter(member -> member.api() != null && !member.addresses().isEmpty())
                 .map(member -> {
@@ -498,8 +499,8 @@ public record Netmap(
                 .toList();
     }
 
-    /** Whether another netmap says the same but for the revision. */
-    public boolean saysTheSameAs(Netmap other) {
+    /** Returns whether another netmap equals this one, ignoring the revision. */
+    public boolean contentEquals(Netmap other) {
         return header().equals(other.header()) && members.equals(other.members);
     }
 }

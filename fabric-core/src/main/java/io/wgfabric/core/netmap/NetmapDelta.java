@@ -12,17 +12,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A delta leads from one configuration to a later one of the same cluster and epoch. Members are absolute values, so it
- * may be applied to any configuration from {@code previous} on: what two managers put together differently overlaps
- * without harm. A member that was changed and changed back in between is in none, and a node that has heard of the
- * first change from another manager would keep it; therefore the delta says what it leads to, and who gets to something
- * else asks for a full configuration.
+ * The difference between two netmaps of the same cluster and epoch.
  *
- * @param previous the revision from which on it is complete
- * @param digest {@link DigestedNetmap#digest} of the configuration that it leads to
- * @param header {@link Netmap#header} of that configuration; null while it stays
- * @param changed the members that are new or have changed, as they are now, in the order of their ids
- * @param removed the members that are gone, in the order of their ids
+ * <p>Members are absolute values, so a delta applies to any netmap from revision {@code previous} on, and deltas from
+ * different managers may overlap. A change that was reverted in between appears in no delta, yet a node may have
+ * received it from another manager. The digest detects this, and the node then requests a full netmap.
+ *
+ * @param previous the oldest revision to which the delta applies
+ * @param digest the {@link DigestedNetmap#digest} of the resulting netmap
+ * @param header the {@link Netmap#header} of the resulting netmap; null if unchanged
+ * @param changed the added or modified members, sorted by ID
+ * @param removed the IDs of removed members, sorted
  */
 public record NetmapDelta(
         ClusterId cluster,
@@ -37,11 +37,11 @@ public record NetmapDelta(
     public NetmapDelta {
         Objects.requireNonNull(cluster);
         Objects.requireNonNull(digest);
-        var unused = new StateVersion(epoch, revision); // throws if there is no such edition
+        var unused = new StateVersion(epoch, revision); // validates the epoch and revision
         if (!previous.isBefore(revision)) {
             throw new IllegalArgumentException("a delta leads to a later revision");
         }
-        // An empty list is not sent.
+        // Empty lists are omitted from the JSON.
         changed = changed == null || changed.isEmpty() ? null : List.copyOf(changed);
         removed = removed == null || removed.isEmpty() ? null : List.copyOf(removed);
     }
@@ -56,27 +56,27 @@ public record NetmapDelta(
         return removed == null ? List.of() : removed;
     }
 
-    public StateVersion edition() {
+    public StateVersion stateVersion() {
         return new StateVersion(epoch, revision);
     }
 
-    /** Returns the delta that leads from one to the other, a later one of the same cluster and epoch. */
+    /** Computes the delta from a netmap to a newer one of the same cluster and epoch. */
     public static NetmapDelta between(DigestedNetmap older, DigestedNetmap newer) {
         Netmap from = older.netmap();
         Netmap to = newer.netmap();
         List<Member> changed = new ArrayList<>();
         List<NodeId> removed = new ArrayList<>();
-        int at = 0;
+        int index = 0;
         for (Member member : to.members()) {
-            at = skip(from.members(), at, member.id(), removed);
-            boolean known =
-                    at < from.members().size() && from.members().get(at).id().equals(member.id());
-            if (!known || !from.members().get(at).equals(member)) {
+            index = skipRemoved(from.members(), index, member.id(), removed);
+            boolean exists = index < from.members().size()
+                    && from.members().get(index).id().equals(member.id());
+            if (!exists || !from.members().get(index).equals(member)) {
                 changed.add(member);
             }
-            at += known ? 1 : 0;
+            index += exists ? 1 : 0;
         }
-        from.members().subList(at, from.members().size()).forEach(gone -> removed.add(gone.id()));
+        from.members().subList(index, from.members().size()).forEach(member -> removed.add(member.id()));
         Netmap header = to.header();
         return new NetmapDelta(
                 to.cluster(),
@@ -89,13 +89,16 @@ public record NetmapDelta(
                 removed);
     }
 
-    /** Returns the place from which on members have this id or a later one; those before it are gone. */
-    private static int skip(List<Member> members, int from, NodeId id, List<NodeId> gone) {
-        int at = from;
-        while (at < members.size() && members.get(at).id().compareTo(id) < 0) {
-            gone.add(members.get(at).id());
-            at++;
+    /**
+     * Returns the index of the first member whose ID is at least {@code id}, and records the skipped members as
+     * removed.
+     */
+    private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {
+        int index = start;
+        while (index < members.size() && members.get(index).id().compareTo(id) < 0) {
+            removed.add(members.get(index).id());
+            index++;
         }
-        return at;
+        return index;
     }
 }

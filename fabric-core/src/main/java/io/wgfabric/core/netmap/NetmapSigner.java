@@ -16,9 +16,9 @@ import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.JsonWebSignature;
 
 /**
- * Signs netmaps as JWS (RFC 7515) with EdDSA. The header carries the signer's certificate ({@code x5c}, section 4.1.6),
- * so that somebody who has the authority's pin can verify it with nothing else. Deltas carry no certificate: they
- * follow a netmap of the same signer. Thread-safe.
+ * Signs netmaps as JWS (RFC 7515) with EdDSA. The header carries the signer's certificate chain ({@code x5c}, section
+ * 4.1.6), so the CA pin suffices for verification. Deltas carry no certificate, because they follow a netmap from the
+ * same signer. Thread-safe.
  */
 public final class NetmapSigner {
     static final String TYPE = "wgfabric-netmap+jws";
@@ -27,43 +27,43 @@ public final class NetmapSigner {
 
     private final PrivateKey key;
 
-    /** The encoded header of all netmaps; with its certificates it is longer than a spoke's netmap. */
+    /** The encoded JWS header, cached because its certificates make it longer than a spoke's netmap. */
     private final String header;
 
     private final String id;
     private final String deltaHeader;
-    private final LongAdder signatures = new LongAdder();
+    private final LongAdder signatureCount = new LongAdder();
 
-    public NetmapSigner(PrivateKey key, X509Certificate signer, X509Certificate authority) {
-        this(key, signer, TrustBundle.of(authority));
+    public NetmapSigner(PrivateKey key, X509Certificate signer, X509Certificate ca) {
+        this(key, signer, TrustBundle.of(ca));
     }
 
-    /** @param authorities sent along as far as the signer's certificate leads to them */
-    public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle authorities) {
+    /** @param trustBundle provides the issuer chain that is sent with the signer's certificate */
+    public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle trustBundle) {
         this.key = key;
         JsonWebSignature jws = new JsonWebSignature();
         jws.setHeader("typ", TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
-        jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), authorities.issuerChain(signer).stream())
+        jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), trustBundle.issuerChain(signer).stream())
                 .toArray(X509Certificate[]::new));
         header = jws.getHeaders().getEncodedHeader();
         id = SignedDelta.thumbprint(signer);
         deltaHeader = SignedDelta.header(id);
     }
 
-    /** Returns the thumbprint of the signer's certificate, {@code x5t#S256}. */
+    /** Returns the {@code x5t#S256} thumbprint of the signer's certificate. */
     public String id() {
         return id;
     }
 
-    /** Returns the number of signatures that it has made. */
-    public long signatures() {
-        return signatures.sum();
+    /** Returns the number of signatures that this signer has created. */
+    public long signatureCount() {
+        return signatureCount.sum();
     }
 
-    /** Signs a netmap, in the compact serialization (section 7.1). */
+    /** Signs a netmap and returns the JWS compact serialization (RFC 7515 section 7.1). */
     public String sign(Netmap netmap) {
-        signatures.increment();
+        signatureCount.increment();
         byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
         String input = header + "." + BASE64.encodeToString(payload);
         try {
@@ -77,7 +77,7 @@ public final class NetmapSigner {
     }
 
     public SignedDelta sign(NetmapDelta delta) {
-        signatures.increment();
+        signatureCount.increment();
         return SignedDelta.sign(Json.mapper().writeValueAsString(delta), deltaHeader, key);
     }
 }

@@ -22,158 +22,166 @@ import org.jose4j.lang.InvalidAlgorithmException;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
-/** Believes a netmap only if it was signed for this cluster by a key that an authority of it certified. Thread-safe. */
+/**
+ * Verifies that a netmap or delta was signed for this cluster by a key that a trusted CA has certified. Thread-safe.
+ */
 public final class NetmapVerifier {
-    /** The largest netmap that is read, in characters. */
+    /** The maximum length of a signed netmap, in characters. */
     public static final int MAX_LENGTH = 64 << 20;
 
     private final ClusterId cluster;
-    private final Supplier<TrustBundle> authorities;
+    private final Supplier<TrustBundle> trustBundle;
     private final InstantSource clock;
 
-    /** The last chain that led to the believed authorities: a signer signs many deltas. */
-    private record Led(List<X509Certificate> chain, TrustBundle to) {}
+    /** A certificate chain verified against a trust bundle, cached because one signer signs many deltas. */
+    private record VerifiedChain(List<X509Certificate> chain, TrustBundle bundle) {}
 
-    private volatile @Nullable Led lastLed;
+    private volatile @Nullable VerifiedChain lastVerifiedChain;
 
-    /** @param authorities gives those that are believed now; asked for each netmap */
-    public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> authorities, InstantSource clock) {
+    /** @param trustBundle supplies the current trust bundle; called for each netmap */
+    public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> trustBundle, InstantSource clock) {
         this.cluster = cluster;
-        this.authorities = authorities;
+        this.trustBundle = trustBundle;
         this.clock = clock;
     }
 
-    /** @throws CryptoException if it is not to be believed; the message says why */
+    /**
+     * Verifies a full netmap.
+     *
+     * @throws CryptoException if verification fails
+     */
     public Netmap verify(String compact) {
-        return open(compact, 1).netmap();
+        return verifyFull(compact, 1).netmap();
     }
 
     /**
-     * Verifies a configuration and its deltas, as a node does that was told that keys are retired.
+     * Verifies a full netmap and its deltas, rejecting retired signing keys.
      *
-     * @param signersFrom the oldest generation of keys that is believed, from a configuration that was
-     * @throws CryptoException if it, or a delta of it, is not to be believed; the message says why
+     * @param minSignerGeneration the oldest trusted signing key generation, from a previously verified netmap
+     * @throws CryptoException if the netmap or a delta fails verification
      */
-    public VerifiedNetmap verify(SignedNetmap signed, int signersFrom) {
-        VerifiedNetmap verified = open(signed.base(), signersFrom);
+    public VerifiedNetmap verify(SignedNetmap signed, int minSignerGeneration) {
+        VerifiedNetmap verified = verifyFull(signed.base(), minSignerGeneration);
         try {
             for (String delta : signed.deltas()) {
-                verified = follow(verified, delta, signersFrom);
+                verified = applyDelta(verified, delta, minSignerGeneration);
             }
-        } catch (GapException e) {
+        } catch (NetmapGapException e) {
             throw new CryptoException("the parts of the configuration do not belong together", e);
         }
         return verified;
     }
 
     /**
-     * The part of a stored configuration that can be believed.
+     * The valid prefix of a stored netmap and its deltas.
      *
-     * @param verified the last one before the damage
-     * @param deltas how many of the stored deltas led there
-     * @param damage the fault of the next one; null if they all did
+     * @param verified the last netmap before the first invalid delta
+     * @param deltas the number of deltas applied
+     * @param error why the next delta is invalid; null if all were applied
      */
-    public record Restored(
-            VerifiedNetmap verified, int deltas, @Nullable String damage) {}
+    public record RestoreResult(
+            VerifiedNetmap verified, int deltas, @Nullable String error) {}
 
     /**
-     * Reads a stored configuration as far as it can be believed.
+     * Restores a stored netmap, applying deltas up to the first invalid one.
      *
-     * @throws CryptoException if nothing of it can
+     * @throws CryptoException if the base netmap fails verification
      */
-    public Restored restore(SignedNetmap stored) {
-        VerifiedNetmap verified = open(stored.base(), 1);
+    public RestoreResult restore(SignedNetmap stored) {
+        VerifiedNetmap verified = verifyFull(stored.base(), 1);
         for (int i = 0; i < stored.deltas().size(); i++) {
             try {
-                verified = follow(verified, stored.deltas().get(i), 1);
-            } catch (CryptoException | GapException e) {
-                return new Restored(verified, i, e.getMessage());
+                verified = applyDelta(verified, stored.deltas().get(i), 1);
+            } catch (CryptoException | NetmapGapException e) {
+                return new RestoreResult(verified, i, e.getMessage());
             }
         }
-        return new Restored(verified, stored.deltas().size(), null);
+        return new RestoreResult(verified, stored.deltas().size(), null);
     }
 
     /**
-     * Applies a delta to a configuration that was verified.
+     * Verifies a delta and applies it to a verified netmap.
      *
-     * @param line {@link SignedDelta#line}
-     * @throws CryptoException if it is not to be believed, or leads nowhere new; the message says why
-     * @throws GapException if it is genuine and does not lead on from there
+     * @param line the delta, as returned by {@link SignedDelta#line}
+     * @throws CryptoException if the delta fails verification or is not newer than the netmap
+     * @throws NetmapGapException if the delta is authentic but does not apply to the netmap
      */
-    public VerifiedNetmap follow(VerifiedNetmap have, String line, int signersFrom) {
+    public VerifiedNetmap applyDelta(VerifiedNetmap base, String line, int minSignerGeneration) {
         try {
             SignedDelta signed = SignedDelta.parse(line);
-            TrustBundle believed = authorities.get();
-            Led led = lastLed;
-            if (led == null || !led.chain().equals(have.chain()) || !led.to().equals(believed)) {
-                var unused = signer(have.chain(), believed);
-                lastLed = new Led(have.chain(), believed);
+            TrustBundle trusted = trustBundle.get();
+            VerifiedChain cached = lastVerifiedChain;
+            if (cached == null
+                    || !cached.chain().equals(base.chain())
+                    || !cached.bundle().equals(trusted)) {
+                var unused = verifySigner(base.chain(), trusted);
+                lastVerifiedChain = new VerifiedChain(base.chain(), trusted);
             }
-            X509Certificate signer = have.chain().get(0);
+            X509Certificate signer = base.chain().get(0);
             signer.checkValidity(Date.from(clock.instant()));
-            requireCurrent(have.generation(), signersFrom);
-            if (!signed.isSignedBy(signer.getPublicKey(), have.header())) {
+            requireNotRetired(base.generation(), minSignerGeneration);
+            if (!signed.isSignedBy(signer.getPublicKey(), base.header())) {
                 throw new CryptoException("the delta was altered or forged, or is another signer's: its signature is"
-                        + " not that of " + have.signer());
+                        + " not that of " + base.signer());
             }
-            return lead(have, RecordCodec.read(signed.payload(), NetmapDelta.class));
-        } catch (CryptoException | GapException e) {
+            return applyVerified(base, RecordCodec.read(signed.payload(), NetmapDelta.class));
+        } catch (CryptoException | NetmapGapException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
             throw new CryptoException("the delta cannot be verified", e);
         }
     }
 
-    private VerifiedNetmap lead(VerifiedNetmap have, NetmapDelta delta) {
-        Netmap current = have.netmap();
+    private VerifiedNetmap applyVerified(VerifiedNetmap base, NetmapDelta delta) {
+        Netmap current = base.netmap();
         if (!delta.cluster().equals(cluster)) {
             throw new CryptoException("the delta is of cluster " + delta.cluster());
         }
-        if (!current.edition().isBefore(delta.edition())) {
-            throw new CryptoException("the delta to " + delta.edition() + " leads to nothing newer than "
-                    + current.edition() + ": it was sent late, or is replayed");
+        if (!current.stateVersion().isBefore(delta.stateVersion())) {
+            throw new CryptoException("the delta to " + delta.stateVersion() + " leads to nothing newer than "
+                    + current.stateVersion() + ": it was sent late, or is replayed");
         }
         Netmap header = delta.header();
-        if (header != null && !header.trusts().equals(current.trusts())) {
+        if (header != null && !header.trustFields().equals(current.trustFields())) {
             throw new CryptoException("the delta changes who is believed, which a full configuration alone may");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new GapException("the delta leads from revision " + delta.previous() + " to " + delta.edition()
-                    + ", and the node has " + current.edition());
+            throw new NetmapGapException("the delta leads from revision " + delta.previous() + " to "
+                    + delta.stateVersion() + ", and the node has " + current.stateVersion());
         }
-        DigestedNetmap next = have.digested().apply(delta);
+        DigestedNetmap next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
-            throw new GapException("the delta to " + delta.edition() + " is made for another configuration than this "
-                    + current.edition());
+            throw new NetmapGapException("the delta to " + delta.stateVersion()
+                    + " is made for another configuration than this " + current.stateVersion());
         }
-        return have.with(next);
+        return base.with(next);
     }
 
-    private static void requireCurrent(int generation, int signersFrom) {
-        if (generation < signersFrom) {
+    private static void requireNotRetired(int generation, int minSignerGeneration) {
+        if (generation < minSignerGeneration) {
             throw new CryptoException("the configuration is signed with key " + generation
-                    + ", which is retired: the oldest is " + signersFrom);
+                    + ", which is retired: the oldest is " + minSignerGeneration);
         }
     }
 
-    private VerifiedNetmap open(String compact, int signersFrom) {
+    private VerifiedNetmap verifyFull(String compact, int minSignerGeneration) {
         if (compact.length() > MAX_LENGTH) {
             throw new CryptoException("the configuration is larger than " + MAX_LENGTH + " characters");
         }
         try {
-            JsonWebSignature jws = new EdDsaOnly();
+            JsonWebSignature jws = new EdDsaJws();
             jws.setProviderContext(Signatures.joseContext(compact.length()));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
                 throw new CryptoException("this is not a configuration");
             }
             List<X509Certificate> chain = jws.getCertificateChainHeaderValue();
-            TrustBundle believed = authorities.get();
-            X509Certificate signer = signer(chain, believed);
+            TrustBundle trusted = trustBundle.get();
+            X509Certificate signer = verifySigner(chain, trusted);
             int generation = CertificateAuthority.netmapSignerGeneration(signer, cluster)
                     .orElseThrow(() ->
                             new CryptoException("the configuration is signed by a certificate that must not sign it"));
-            requireCurrent(generation, signersFrom);
+            requireNotRetired(generation, minSignerGeneration);
             jws.setKey(signer.getPublicKey());
             if (!jws.verifySignature()) {
                 throw new CryptoException("the configuration was altered or forged: its signature is wrong");
@@ -182,23 +190,23 @@ public final class NetmapVerifier {
             if (!netmap.cluster().equals(cluster)) {
                 throw new CryptoException("the configuration is of cluster " + netmap.cluster());
             }
-            if (netmap.signersFrom() > generation) {
+            if (netmap.minSignerGeneration() > generation) {
                 throw new CryptoException("the configuration retires the key that it is signed with");
             }
-            if (!leads(chain, after(netmap, believed))) {
+            if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
                 throw new CryptoException("the configuration retires the authority of who signed it");
             }
             return new VerifiedNetmap(DigestedNetmap.of(netmap), chain, generation);
         } catch (CryptoException e) {
             throw e;
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {
-            // The library takes the types of the header's values for granted.
+            // jose4j does not validate the types of header values.
             throw new CryptoException("the configuration cannot be verified", e);
         }
     }
 
-    /** A JWS of one algorithm. To find it by its name, the library would first set up all that it has. */
-    private static final class EdDsaOnly extends JsonWebSignature {
+    /** A JWS that supports only EdDSA. It bypasses jose4j's lookup by name, which would initialize every algorithm. */
+    private static final class EdDsaJws extends JsonWebSignature {
         @Override
         public JsonWebSignatureAlgorithm getAlgorithm() throws InvalidAlgorithmException {
             if (!AlgorithmIdentifiers.EDDSA.equals(getAlgorithmHeaderValue())) {
@@ -208,19 +216,20 @@ public final class NetmapVerifier {
         }
     }
 
-    /** Returns the authorities to believe after a netmap that was verified. */
-    public TrustBundle after(Netmap netmap) {
-        return after(netmap, authorities.get());
+    /** Returns the trust bundle to use after accepting a verified netmap. */
+    public TrustBundle trustBundleAfter(Netmap netmap) {
+        return trustBundleAfter(netmap, trustBundle.get());
     }
 
-    private TrustBundle after(Netmap netmap, TrustBundle believed) {
-        List<CaCertificate> named = netmap.authorities();
-        return named == null ? believed : believed.update(named, clock.instant());
+    private TrustBundle trustBundleAfter(Netmap netmap, TrustBundle trusted) {
+        List<CaCertificate> proposed = netmap.authorities();
+        return proposed == null ? trusted : trusted.update(proposed, clock.instant());
     }
 
-    /** Returns the signer's certificate, checked up to an authority that is believed. */
-    private X509Certificate signer(List<X509Certificate> chain, TrustBundle believed) throws GeneralSecurityException {
-        if (chain == null || chain.isEmpty() || !leads(chain, believed)) {
+    /** Verifies a chain against the trust bundle and returns the signer's certificate. */
+    private X509Certificate verifySigner(List<X509Certificate> chain, TrustBundle trusted)
+            throws GeneralSecurityException {
+        if (chain == null || chain.isEmpty() || !chainsTo(chain, trusted)) {
             throw new CryptoException("the configuration is not signed by this cluster");
         }
         X509Certificate signer = chain.get(0);
@@ -228,9 +237,9 @@ public final class NetmapVerifier {
         return signer;
     }
 
-    private boolean leads(List<X509Certificate> chain, TrustBundle to) {
+    private boolean chainsTo(List<X509Certificate> chain, TrustBundle bundle) {
         try {
-            var unused = to.issuer(chain.toArray(X509Certificate[]::new), clock.instant());
+            var unused = bundle.issuer(chain.toArray(X509Certificate[]::new), clock.instant());
             return true;
         } catch (CertificateException e) {
             return false;

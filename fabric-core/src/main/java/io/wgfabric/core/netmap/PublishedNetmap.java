@@ -10,25 +10,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest configuration as a manager has signed it, in the form of a log: a full one, the base, and deltas. A change
- * is signed as a delta; the base is signed anew once the deltas after it are as long as itself. So a change costs a
- * signature of its own size, and a newcomer gets at most twice the mesh. Deltas from before the base are kept for those
- * who are a little behind, as long as all of them are no longer than a base. Immutable; what is signed is shared.
+ * A manager's latest signed netmap, stored as a full base netmap followed by deltas. Immutable; signed data is shared
+ * between instances.
+ *
+ * <p>Each change is signed as a delta, and a new base is signed once the deltas outgrow the old one. Signing cost is
+ * thus proportional to the change, and a new node downloads at most twice the netmap's size. Deltas older than the base
+ * are retained for lagging nodes while all deltas together are no larger than the base.
  */
 public final class PublishedNetmap {
 
     /**
-     * A delta that is signed.
+     * A signed delta, ready to send.
      *
-     * @param digest the digest of the configuration that it leads to
-     * @param text {@link SignedDelta#line}
-     * @param line the text and the end of the line in UTF-8, as it is sent; not to be changed
+     * @param digest the digest of the resulting netmap
+     * @param text the {@link SignedDelta#line}
+     * @param line the text and a newline in UTF-8; must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record Delta(Revision previous, Revision revision, Bytes digest, String text, byte[] line) {
-        static Delta of(NetmapDelta delta, SignedDelta signed) {
+    public record PublishedDelta(Revision previous, Revision revision, Bytes digest, String text, byte[] line) {
+        static PublishedDelta of(NetmapDelta delta, SignedDelta signed) {
             String text = signed.line();
-            return new Delta(
+            return new PublishedDelta(
                     delta.previous(),
                     delta.revision(),
                     delta.digest(),
@@ -37,143 +39,150 @@ public final class PublishedNetmap {
         }
     }
 
-    private final DigestedNetmap newest;
+    private final DigestedNetmap latest;
     private final NetmapSigner signer;
     private final String base;
     private final Revision baseRevision;
-    /** The deltas, each of which leads on from the one before. */
-    private final List<Delta> deltas;
+    /** The retained deltas, in order and without gaps. */
+    private final List<PublishedDelta> deltas;
 
     private PublishedNetmap(
-            DigestedNetmap newest, NetmapSigner signer, String base, Revision baseRevision, List<Delta> deltas) {
-        this.newest = newest;
+            DigestedNetmap latest,
+            NetmapSigner signer,
+            String base,
+            Revision baseRevision,
+            List<PublishedDelta> deltas) {
+        this.latest = latest;
         this.signer = signer;
         this.base = base;
         this.baseRevision = baseRevision;
         this.deltas = deltas;
     }
 
-    /** Begins with a configuration as the base. */
-    public static PublishedNetmap begin(Netmap netmap, NetmapSigner signer) {
-        return whole(DigestedNetmap.of(netmap), signer, List.of());
+    /** Signs a netmap as the base, with no deltas. */
+    public static PublishedNetmap of(Netmap netmap, NetmapSigner signer) {
+        return rebase(DigestedNetmap.of(netmap), signer, List.of());
     }
 
-    private static PublishedNetmap whole(DigestedNetmap newest, NetmapSigner signer, List<Delta> kept) {
-        String base = signer.sign(newest.netmap());
-        return new PublishedNetmap(newest, signer, base, newest.netmap().revision(), newestOf(kept, base.length()));
+    private static PublishedNetmap rebase(DigestedNetmap latest, NetmapSigner signer, List<PublishedDelta> retained) {
+        String base = signer.sign(latest.netmap());
+        return new PublishedNetmap(
+                latest, signer, base, latest.netmap().revision(), newestWithin(retained, base.length()));
     }
 
-    /** Returns as many of the newest deltas as are together no longer than {@code length}. */
-    private static List<Delta> newestOf(List<Delta> deltas, int length) {
+    /** Returns the newest deltas whose total size is within the limit. */
+    private static List<PublishedDelta> newestWithin(List<PublishedDelta> deltas, int maxBytes) {
         int from = deltas.size();
-        long sum = 0;
-        while (from > 0 && sum + deltas.get(from - 1).line().length <= length) {
+        long total = 0;
+        while (from > 0 && total + deltas.get(from - 1).line().length <= maxBytes) {
             from--;
-            sum += deltas.get(from).line().length;
+            total += deltas.get(from).line().length;
         }
         return List.copyOf(deltas.subList(from, deltas.size()));
     }
 
     /**
-     * Adds a later configuration.
+     * Publishes a newer netmap.
      *
-     * @param now the signer of now; deltas are of one signer, and change nothing of who is believed
+     * @param currentSigner the current signer; a change of signer or trust settings starts a new base
      */
-    public PublishedNetmap next(Netmap later, NetmapSigner now) {
-        if (now != signer || !later.trusts().equals(netmap().trusts())) {
-            return begin(later, now);
+    public PublishedNetmap next(Netmap netmap, NetmapSigner currentSigner) {
+        if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {
+            return of(netmap, currentSigner);
         }
-        DigestedNetmap next = newest.next(later);
-        NetmapDelta delta = NetmapDelta.between(newest, next);
-        List<Delta> longer = new ArrayList<>(deltas);
-        longer.add(Delta.of(delta, signer.sign(delta)));
-        long since = longer.stream()
-                .filter(each -> baseRevision.isBefore(each.revision()))
-                .mapToLong(each -> each.line().length)
+        DigestedNetmap next = latest.next(netmap);
+        NetmapDelta delta = NetmapDelta.between(latest, next);
+        List<PublishedDelta> appended = new ArrayList<>(deltas);
+        appended.add(PublishedDelta.of(delta, signer.sign(delta)));
+        long bytesSinceBase = appended.stream()
+                .filter(entry -> baseRevision.isBefore(entry.revision()))
+                .mapToLong(entry -> entry.line().length)
                 .sum();
-        return since > base.length()
-                ? whole(next, signer, longer)
-                : new PublishedNetmap(next, signer, base, baseRevision, newestOf(longer, base.length()));
+        return bytesSinceBase > base.length()
+                ? rebase(next, signer, appended)
+                : new PublishedNetmap(next, signer, base, baseRevision, newestWithin(appended, base.length()));
     }
 
-    /** Returns the same with the newest configuration as its base. */
-    public PublishedNetmap whole() {
-        return baseRevision.equals(netmap().revision()) ? this : whole(newest, signer, deltas);
+    /** Returns a copy whose base is the latest netmap. */
+    public PublishedNetmap rebase() {
+        return baseRevision.equals(netmap().revision()) ? this : rebase(latest, signer, deltas);
     }
 
     public Netmap netmap() {
-        return newest.netmap();
+        return latest.netmap();
     }
 
-    public StateVersion edition() {
-        return netmap().edition();
+    public StateVersion stateVersion() {
+        return netmap().stateVersion();
     }
 
     public Bytes digest() {
-        return newest.digest();
+        return latest.digest();
     }
 
-    /** Returns the signer of all of it. */
+    /** Returns the signer of the base and all deltas. */
     public NetmapSigner signer() {
         return signer;
     }
 
-    /** Returns the base and the deltas after it, which a newcomer gets. */
+    /** Returns the base and its subsequent deltas, as sent to a node that has no netmap. */
     public SignedNetmap signed() {
         return new SignedNetmap(
                 base,
                 deltas.stream()
                         .filter(delta -> baseRevision.isBefore(delta.revision()))
-                        .map(Delta::text)
+                        .map(PublishedDelta::text)
                         .toList());
     }
 
     /**
-     * Returns the delta that leads on from a configuration that this signer signed.
+     * Returns the next delta for a node that has the given version from this signer.
      *
-     * @return null if nothing that is kept does, or there is nothing newer
+     * @return null if the node is up to date or no retained delta applies
      */
-    public @Nullable Delta after(StateVersion have) {
-        List<Delta> missed = since(have);
+    public @Nullable PublishedDelta nextDelta(StateVersion nodeVersion) {
+        List<PublishedDelta> missed = deltasSince(nodeVersion);
         return missed.isEmpty() ? null : missed.get(0);
     }
 
     /**
-     * Returns all deltas that lead from such a configuration to the newest, in order; together no longer than a base,
-     * or one alone.
+     * Returns the deltas from the given version to the latest, in order. Their total size is at most that of the base,
+     * unless there is only one.
      *
-     * @return nothing if what is kept does not lead there, or there is nothing newer
+     * @return an empty list if the version is current or too old
      */
-    public List<Delta> since(StateVersion have) {
-        if (have.epoch() != netmap().epoch()) {
+    public List<PublishedDelta> deltasSince(StateVersion nodeVersion) {
+        if (nodeVersion.epoch() != netmap().epoch()) {
             return List.of();
         }
         int low = 0;
         int high = deltas.size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (have.revision().isBefore(deltas.get(middle).revision())) {
+            if (nodeVersion.revision().isBefore(deltas.get(middle).revision())) {
                 high = middle;
             } else {
                 low = middle + 1;
             }
         }
-        return low == deltas.size() || have.revision().isBefore(deltas.get(low).previous())
+        return low == deltas.size()
+                        || nodeVersion.revision().isBefore(deltas.get(low).previous())
                 ? List.of()
                 : deltas.subList(low, deltas.size());
     }
 
-    /** Returns the digest of the configuration at a revision of its epoch, if that is known yet. */
+    /** Returns the netmap digest at a revision of the current epoch, if known. */
     public Optional<Bytes> digestAt(Revision revision) {
         if (!revision.isBefore(netmap().revision())) {
             return Optional.of(digest());
         }
-        Delta next = after(new StateVersion(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1))));
+        PublishedDelta next =
+                nextDelta(new StateVersion(netmap().epoch(), new Revision(Math.max(0, revision.number() - 1))));
         return next != null && next.revision().equals(revision) ? Optional.of(next.digest()) : Optional.empty();
     }
 
     @Override
     public String toString() {
-        return "PublishedNetmap[" + edition() + ", " + deltas.size() + " deltas]";
+        return "PublishedNetmap[" + stateVersion() + ", " + deltas.size() + " deltas]";
     }
 }

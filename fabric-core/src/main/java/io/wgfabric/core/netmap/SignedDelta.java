@@ -13,50 +13,53 @@ import java.security.cert.X509Certificate;
 import java.util.Base64;
 
 /**
- * A delta as it is sent and stored: one line of JSON, {@code {"signature":"…","delta":{…}}}. The signature is that of a
- * JWS with an unencoded, detached payload (RFC 7797, RFC 7515 appendix F) over exactly the bytes of the line between
- * the last comma and the last brace. The protected header is the same for all deltas of a signer and follows from its
- * certificate: so it is not sent, and nothing of it is taken from the sender.
+ * A signed netmap delta, sent and stored as one line of JSON: {@code {"signature":"…","delta":{…}}}.
  *
- * @param payload JSON of a {@link NetmapDelta}
+ * <p>The signature is a JWS with an unencoded, detached payload (RFC 7797, RFC 7515 appendix F) over the exact bytes of
+ * the {@code delta} value. The protected header is derived from the signer's certificate, so it is neither sent nor
+ * taken from the sender.
+ *
+ * @param payload the JSON of a {@link NetmapDelta}
  */
 public record SignedDelta(String signature, String payload) {
-    private static final String BEGIN = "{\"signature\":\"";
-    private static final String MIDDLE = "\",\"delta\":";
-    private static final String END = "}";
+    private static final String PREFIX = "{\"signature\":\"";
+    private static final String SEPARATOR = "\",\"delta\":";
+    private static final String SUFFIX = "}";
 
     /** The length of an Ed25519 signature in Base64url. */
     private static final int SIGNATURE_LENGTH = 86;
 
-    private static final int PAYLOAD_AT = BEGIN.length() + SIGNATURE_LENGTH + MIDDLE.length();
+    private static final int PAYLOAD_OFFSET = PREFIX.length() + SIGNATURE_LENGTH + SEPARATOR.length();
 
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
-    /** Whether a line of a stream begins and ends as a delta does; one that was cut off says nothing of who sent it. */
-    public static boolean isLikely(String line) {
-        return line.startsWith(BEGIN) && line.endsWith("}" + END);
+    /**
+     * Returns whether a stream line starts and ends like a delta. A truncated line is no evidence against its sender.
+     */
+    public static boolean hasDeltaFraming(String line) {
+        return line.startsWith(PREFIX) && line.endsWith("}" + SUFFIX);
     }
 
-    /** @throws CryptoException if the line is no delta */
+    /** @throws CryptoException if the line is not a signed delta */
     public static SignedDelta parse(String line) {
-        if (!line.startsWith(BEGIN)
-                || !line.startsWith(MIDDLE, BEGIN.length() + SIGNATURE_LENGTH)
-                || !line.endsWith(END)
-                || line.length() <= PAYLOAD_AT + END.length()
+        if (!line.startsWith(PREFIX)
+                || !line.startsWith(SEPARATOR, PREFIX.length() + SIGNATURE_LENGTH)
+                || !line.endsWith(SUFFIX)
+                || line.length() <= PAYLOAD_OFFSET + SUFFIX.length()
                 || line.length() > NetmapVerifier.MAX_LENGTH) {
             throw new CryptoException("this is no delta of a configuration");
         }
         return new SignedDelta(
-                line.substring(BEGIN.length(), BEGIN.length() + SIGNATURE_LENGTH),
-                line.substring(PAYLOAD_AT, line.length() - END.length()));
+                line.substring(PREFIX.length(), PREFIX.length() + SIGNATURE_LENGTH),
+                line.substring(PAYLOAD_OFFSET, line.length() - SUFFIX.length()));
     }
 
-    /** Returns the line as it is sent and stored, without its end. */
+    /** Returns the serialized line, without a trailing newline. */
     public String line() {
-        return BEGIN + signature + MIDDLE + payload + END;
+        return PREFIX + signature + SEPARATOR + payload + SUFFIX;
     }
 
-    /** Returns {@code x5t#S256} of RFC 7515, section 4.1.8, which names a signer. */
+    /** Returns a signer certificate's {@code x5t#S256} thumbprint (RFC 7515 section 4.1.8). */
     static String thumbprint(X509Certificate signer) {
         try {
             return ENCODER.encodeToString(MessageDigest.getInstance("SHA-256").digest(signer.getEncoded()));
@@ -65,7 +68,7 @@ public record SignedDelta(String signature, String payload) {
         }
     }
 
-    /** Returns the protected header of a signer's deltas, encoded. */
+    /** Returns the encoded protected header for a signer's deltas. */
     static String header(String thumbprint) {
         String header =
                 "{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":[\"b64\"],\"typ\":\"wgfabric-delta+jws\",\"x5t#S256\":\""
@@ -75,10 +78,10 @@ public record SignedDelta(String signature, String payload) {
 
     static SignedDelta sign(String payload, String header, PrivateKey key) {
         try {
-            byte[] text = signed(header, payload);
-            Signature signature = Signatures.ed25519(text.length);
+            byte[] input = signingInput(header, payload);
+            Signature signature = Signatures.ed25519(input.length);
             signature.initSign(key);
-            signature.update(text);
+            signature.update(input);
             return new SignedDelta(ENCODER.encodeToString(signature.sign()), payload);
         } catch (GeneralSecurityException e) {
             throw new CryptoException("the delta cannot be signed", e);
@@ -87,10 +90,10 @@ public record SignedDelta(String signature, String payload) {
 
     boolean isSignedBy(PublicKey key, String header) {
         try {
-            byte[] text = signed(header, payload);
-            Signature verification = Signatures.ed25519(text.length);
+            byte[] input = signingInput(header, payload);
+            Signature verification = Signatures.ed25519(input.length);
             verification.initVerify(key);
-            verification.update(text);
+            verification.update(input);
             return verification.verify(Base64.getUrlDecoder().decode(signature));
         } catch (SignatureException | IllegalArgumentException e) {
             return false;
@@ -99,7 +102,7 @@ public record SignedDelta(String signature, String payload) {
         }
     }
 
-    private static byte[] signed(String header, String payload) {
+    private static byte[] signingInput(String header, String payload) {
         return (header + "." + payload).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -7,10 +7,10 @@ import java.util.List;
 import tools.jackson.core.JacksonException;
 
 /**
- * A configuration as it is sent and stored: a full one and the deltas that followed it, all of one signer.
+ * A netmap as sent and stored: a signed full netmap and subsequent deltas, all from one signer.
  *
- * @param base JWS in compact form, with the signer's certificate
- * @param deltas {@link SignedDelta#line} of each, in their order
+ * @param base the compact JWS, including the signer's certificate
+ * @param deltas each delta's {@link SignedDelta#line}, in order
  */
 public record SignedNetmap(String base, List<String> deltas) {
     public SignedNetmap {
@@ -22,25 +22,25 @@ public record SignedNetmap(String base, List<String> deltas) {
     }
 
     /**
-     * Returns the newest edition that its deltas speak of; nobody has looked whether they are to be believed.
+     * Returns the latest state version that the deltas claim, without verifying them.
      *
-     * @return {@link StateVersion#NONE} if there is none
+     * @return {@link StateVersion#NONE} if there is no readable delta
      */
-    public StateVersion claimed() {
-        StateVersion newest = StateVersion.NONE;
+    public StateVersion unverifiedVersion() {
+        StateVersion latest = StateVersion.NONE;
         for (String line : deltas) {
-            StateVersion claimed = claimed(line);
-            newest = newest.isBefore(claimed) ? claimed : newest;
+            StateVersion version = unverifiedVersion(line);
+            latest = latest.isBefore(version) ? version : latest;
         }
-        return newest;
+        return latest;
     }
 
-    private static StateVersion claimed(String line) {
+    private static StateVersion unverifiedVersion(String line) {
         try {
             return RecordCodec.read(SignedDelta.parse(line).payload(), NetmapDelta.class)
-                    .edition();
+                    .stateVersion();
         } catch (CryptoException | JacksonException e) {
-            // A damaged line says nothing.
+            // Ignore a corrupt line.
             return StateVersion.NONE;
         }
     }

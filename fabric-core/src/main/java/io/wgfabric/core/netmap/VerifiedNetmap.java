@@ -6,8 +6,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * A configuration that was verified, with its signer: deltas of the same signer may follow. Only {@link NetmapVerifier}
- * makes it.
+ * A verified netmap and its signer, whose deltas may be applied to it. Only {@link NetmapVerifier} creates instances.
  */
 public final class VerifiedNetmap {
     private final DigestedNetmap digested;
@@ -40,20 +39,20 @@ public final class VerifiedNetmap {
         return digested.netmap();
     }
 
-    public StateVersion edition() {
-        return netmap().edition();
+    public StateVersion stateVersion() {
+        return netmap().stateVersion();
     }
 
     public Bytes digest() {
         return digested.digest();
     }
 
-    /** Returns the thumbprint of the signer's certificate, {@code x5t#S256}. */
+    /** Returns the {@code x5t#S256} thumbprint of the signer's certificate. */
     public String signer() {
         return signer;
     }
 
-    /** Returns the chain of certificates, the signer's first. */
+    /** Returns the certificate chain, starting with the signer's certificate. */
     List<X509Certificate> chain() {
         return chain;
     }
@@ -63,7 +62,7 @@ public final class VerifiedNetmap {
         return generation;
     }
 
-    /** Returns the protected header of the signer's deltas. */
+    /** Returns the protected JWS header of the signer's deltas. */
     String header() {
         return header;
     }

@@ -1,4 +1,4 @@
-/** The signed configurations by which nodes are told about each other. */
+/** Netmaps: the signed network configuration that managers distribute to nodes. */
 @NullMarked
 package io.wgfabric.core.netmap;
 

@@ -87,9 +87,9 @@ public final class Drift {
             PublishedNetmap published,
             StateVersion state,
             Instant now) {
-        Netmap.Spoke spoke = published.netmap().spoke();
+        Netmap.SpokeConfig spoke = published.netmap().spoke();
         History history = spoke == null ? whole : spokes.computeIfAbsent(spoke.receiver(), id -> new History());
-        StateVersion due = history.due(published.edition(), now);
+        StateVersion due = history.due(published.stateVersion(), now);
         Source source = new Source(node, direct);
         if (direct) {
             count(node, heartbeat.refused());
@@ -105,7 +105,7 @@ public final class Drift {
             return;
         }
         // Managers look at different moments, so the node may have the newest configuration under an earlier revision.
-        boolean ofEpoch = has.epoch() == published.edition().epoch();
+        boolean ofEpoch = has.epoch() == published.stateVersion().epoch();
         boolean newest = ofEpoch && digest.equals(published.digest());
         Optional<Bytes> right =
                 newest ? Optional.of(digest) : ofEpoch ? published.digestAt(has.revision()) : Optional.empty();

@@ -373,7 +373,7 @@ public final class GoldenValues {
         netmaps.put("netmap-1-rules", policyNetmap(null));
         netmaps.put(
                 "netmap-1-filter",
-                policyNetmap(new Netmap.Spoke(
+                policyNetmap(new Netmap.SpokeConfig(
                         NODE,
                         List.of(),
                         List.of(
@@ -382,7 +382,7 @@ public final class GoldenValues {
                                         List.of(Prefix.parse("10.80.0.0/16")),
                                         List.of(Prefix.parse("0.0.0.0/0")),
                                         List.of(PortRange.parse("tcp/443")))))));
-        netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.Spoke(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
+        netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.SpokeConfig(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
         Netmap.Member device = new Netmap.Member(
                 NodeId.of(9),
                 new NodeName("phone"),
@@ -483,7 +483,7 @@ public final class GoldenValues {
     }
 
     /** Returns a netmap with an access policy and a tagged node, optionally for one spoke. */
-    private static Netmap policyNetmap(Netmap.@Nullable Spoke spoke) {
+    private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
         Netmap base = netmap();
         return new Netmap(
                 base.cluster(),
@@ -515,7 +515,7 @@ public final class GoldenValues {
     }
 
     /** Returns a hub-and-spoke netmap with subnet routes, optionally for one spoke. */
-    private static Netmap hubNetmap(Netmap.@Nullable Spoke spoke) {
+    private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
         Netmap base = netmap();
         return new Netmap(
                 base.cluster(),

@@ -242,9 +242,9 @@ final class FuzzTargets {
         Netmap next = Netmap.of(Replay.of(laterState())).orElseThrow();
         return input -> {
             String line = new String(input, StandardCharsets.UTF_8);
-            var unused = new SignedNetmap(base, List.of(line)).claimed();
+            var unused = new SignedNetmap(base, List.of(line)).unverifiedVersion();
             try {
-                assertEquals(next, verifier.follow(current, line, 1).netmap());
+                assertEquals(next, verifier.applyDelta(current, line, 1).netmap());
                 return true;
             } catch (CryptoException e) {
                 return false;

@@ -21,74 +21,78 @@ import org.junit.jupiter.api.Test;
 class NetmapDeltaTest {
 
     @Test
-    void oneNodeThatJoinsIsAllThatItSays() {
-        DigestedNetmap before = DigestedNetmap.of(Meshes.mesh(10, 100));
-        DigestedNetmap after = before.next(Meshes.mesh(11, 101));
+    void joinDeltaContainsOnlyNewMember() {
+        DigestedNetmap before = DigestedNetmap.of(TestNetmaps.mesh(10, 100));
+        DigestedNetmap after = before.next(TestNetmaps.mesh(11, 101));
 
         NetmapDelta delta = NetmapDelta.between(before, after);
 
-        assertEquals(List.of(Meshes.member(100, 0)), delta.changed());
+        assertEquals(List.of(TestNetmaps.member(100, 0)), delta.changed());
         assertEquals(List.of(), delta.removed());
         assertNull(delta.header());
         assertEquals(after.netmap(), before.apply(delta).netmap());
     }
 
     @Test
-    void aLineForOneNodeThatJoinsIsShort() {
-        DigestedNetmap before = DigestedNetmap.of(Meshes.mesh(1_000, 100));
-        DigestedNetmap after = before.next(Meshes.mesh(1_001, 101));
+    void joinDeltaIsSmall() {
+        DigestedNetmap before = DigestedNetmap.of(TestNetmaps.mesh(1_000, 100));
+        DigestedNetmap after = before.next(TestNetmaps.mesh(1_001, 101));
 
-        String line = Meshes.SIGNER.sign(NetmapDelta.between(before, after)).line();
+        String line =
+                TestNetmaps.SIGNER.sign(NetmapDelta.between(before, after)).line();
 
         assertTrue(line.length() + 1 <= 600, line.length() + ": " + line);
     }
 
     @Test
-    void anotherHeaderIsSentWhole() {
-        Netmap old = Meshes.mesh(10, 3);
-        Netmap wider = new Netmap(
+    void changedHeaderIsSentInFull() {
+        Netmap old = TestNetmaps.mesh(10, 3);
+        Netmap changed = new Netmap(
                 old.cluster(), 1, new Revision(11), 1280, List.of(Prefix.parse("10.0.0.0/8")), old.members());
         DigestedNetmap before = DigestedNetmap.of(old);
 
-        NetmapDelta delta = NetmapDelta.between(before, before.next(wider));
+        NetmapDelta delta = NetmapDelta.between(before, before.next(changed));
 
-        assertEquals(wider, before.apply(delta).netmap());
+        assertEquals(changed, before.apply(delta).netmap());
         assertEquals(List.of(), delta.changed());
-        assertEquals(wider.header(), delta.header());
+        assertEquals(changed.header(), delta.header());
     }
 
     @Test
-    void theDigestIsOfWhatIsSaidAndNotOfTheRevision() {
-        DigestedNetmap mesh = DigestedNetmap.of(Meshes.mesh(10, 5));
+    void digestCoversContentButNotRevision() {
+        DigestedNetmap mesh = DigestedNetmap.of(TestNetmaps.mesh(10, 5));
 
-        assertEquals(mesh.digest(), DigestedNetmap.of(Meshes.mesh(99, 5)).digest());
+        assertEquals(mesh.digest(), DigestedNetmap.of(TestNetmaps.mesh(99, 5)).digest());
         assertEquals(
                 mesh.digest(),
-                DigestedNetmap.of(Meshes.mesh(9, 4)).next(Meshes.mesh(10, 5)).digest());
-        assertFalse(mesh.digest().equals(DigestedNetmap.of(Meshes.mesh(10, 6)).digest()));
+                DigestedNetmap.of(TestNetmaps.mesh(9, 4))
+                        .next(TestNetmaps.mesh(10, 5))
+                        .digest());
+        assertFalse(
+                mesh.digest().equals(DigestedNetmap.of(TestNetmaps.mesh(10, 6)).digest()));
         Netmap old = mesh.netmap();
-        Netmap narrower = new Netmap(old.cluster(), 1, old.revision(), 1280, old.pools(), old.members());
-        assertFalse(mesh.digest().equals(DigestedNetmap.of(narrower).digest()));
+        Netmap smallerMtu = new Netmap(old.cluster(), 1, old.revision(), 1280, old.pools(), old.members());
+        assertFalse(mesh.digest().equals(DigestedNetmap.of(smallerMtu).digest()));
     }
 
-    /** A history of meshes, and managers that look at it at different moments. */
-    private static final class History {
+    /** A random sequence of netmaps, one per revision. */
+    private static final class NetmapHistory {
         final List<Netmap> states = new ArrayList<>();
 
-        History(SplittableRandom dice) {
+        NetmapHistory(SplittableRandom random) {
             TreeMap<NodeId, Member> members = new TreeMap<>();
             int mtu = Netmap.DEFAULT_MTU;
             for (int revision = 1; revision <= 40; revision++) {
-                int number = dice.nextInt(6);
-                switch (dice.nextInt(8)) {
+                int number = random.nextInt(6);
+                switch (random.nextInt(8)) {
                     case 0 -> members.remove(NodeId.of(number));
-                    // There are few versions, so that many a change is taken back.
-                    case 1, 2, 3, 4 -> members.put(NodeId.of(number), Meshes.member(number, dice.nextInt(2)));
-                    case 5 -> mtu = 1280 + dice.nextInt(2);
+                    // Use few versions, so that many changes are reverted.
+                    case 1, 2, 3, 4 -> members.put(NodeId.of(number), TestNetmaps.member(number, random.nextInt(2)));
+                    case 5 -> mtu = 1280 + random.nextInt(2);
                     default -> {}
                 }
-                Netmap plain = Meshes.netmap(revision, members.values().stream());
-                states.add(new Netmap(plain.cluster(), 1, plain.revision(), mtu, plain.pools(), plain.members()));
+                Netmap base = TestNetmaps.netmap(revision, members.values().stream());
+                states.add(new Netmap(base.cluster(), 1, base.revision(), mtu, base.pools(), base.members()));
             }
         }
 
@@ -97,72 +101,74 @@ class NetmapDeltaTest {
         }
     }
 
-    /** A manager that looks at the history now and then, and signs what it finds. */
-    private static final class Manager {
-        private final History history;
+    /** A manager that samples the history at random intervals and publishes what it finds. */
+    private static final class FakeManager {
+        private final NetmapHistory history;
         private PublishedNetmap published;
-        private int looked;
+        private int position;
 
-        Manager(History history, int first) {
+        FakeManager(NetmapHistory history, int first) {
             this.history = history;
-            looked = first;
-            published = PublishedNetmap.begin(history.states.get(first), Meshes.SIGNER);
+            position = first;
+            published = PublishedNetmap.of(history.states.get(first), TestNetmaps.SIGNER);
         }
 
-        void look(SplittableRandom dice, Revision seen) {
-            looked = Math.min(history.states.size() - 1, looked + dice.nextInt(5));
-            Netmap newest = history.states.get(looked);
-            boolean early = published.netmap().revision().isBefore(seen)
-                    && !newest.revision().isBefore(seen);
-            if (!newest.saysTheSameAs(published.netmap()) || early) {
-                published = published.next(newest, Meshes.SIGNER);
+        void poll(SplittableRandom random, Revision nodeRevision) {
+            position = Math.min(history.states.size() - 1, position + random.nextInt(5));
+            Netmap latest = history.states.get(position);
+            boolean behindNode = published.netmap().revision().isBefore(nodeRevision)
+                    && !latest.revision().isBefore(nodeRevision);
+            if (!latest.contentEquals(published.netmap()) || behindNode) {
+                published = published.next(latest, TestNetmaps.SIGNER);
             }
         }
 
         boolean isDone() {
-            return looked == history.states.size() - 1;
+            return position == history.states.size() - 1;
         }
     }
 
     /**
-     * A node that is told by two managers in turn has at each revision what the state said there: a delta leads there,
-     * or the node notices that it does not and asks for a full one.
+     * A node that alternates between two managers must have the correct netmap at every revision: either a delta
+     * produces it, or the node detects a gap and fetches a full netmap.
      */
     @Test
-    void whateverIsPutTogetherLeadsToTheSame() {
+    void interleavedDeltasFromTwoManagersConverge() {
         long seed = new SplittableRandom().nextLong();
         int gaps = 0;
         int deltas = 0;
         for (int run = 0; run < 25; run++) {
-            SplittableRandom dice = new SplittableRandom(seed + run);
-            History history = new History(dice);
-            Manager[] managers = {new Manager(history, dice.nextInt(3)), new Manager(history, dice.nextInt(3))};
-            NetmapVerifier verifier = Meshes.verifier();
+            SplittableRandom random = new SplittableRandom(seed + run);
+            NetmapHistory history = new NetmapHistory(random);
+            FakeManager[] managers = {
+                new FakeManager(history, random.nextInt(3)), new FakeManager(history, random.nextInt(3))
+            };
+            NetmapVerifier verifier = TestNetmaps.verifier();
             VerifiedNetmap node = verifier.verify(managers[0].published.signed(), 1);
             while (!managers[0].isDone() || !managers[1].isDone()) {
-                Manager manager = managers[dice.nextInt(2)];
-                manager.look(dice, node.netmap().revision());
+                FakeManager manager = managers[random.nextInt(2)];
+                manager.poll(random, node.netmap().revision());
                 PublishedNetmap published = manager.published;
-                while (node.edition().isBefore(published.edition())) {
-                    PublishedNetmap.Delta delta = published.after(node.edition());
+                while (node.stateVersion().isBefore(published.stateVersion())) {
+                    PublishedNetmap.PublishedDelta delta = published.nextDelta(node.stateVersion());
                     try {
-                        node = verifier.follow(
+                        node = verifier.applyDelta(
                                 node, Objects.requireNonNull(delta).text(), 1);
                         deltas++;
-                    } catch (GapException | NullPointerException e) {
+                    } catch (NetmapGapException | NullPointerException e) {
                         node = verifier.verify(published.signed(), 1);
                         gaps++;
                     }
-                    Netmap truth = history.at(node.netmap().revision());
-                    assertEquals(truth, node.netmap(), "seed " + (seed + run));
+                    Netmap expected = history.at(node.netmap().revision());
+                    assertEquals(expected, node.netmap(), "seed " + (seed + run));
                 }
                 assertEquals(
                         published.digest(),
                         published.digestAt(published.netmap().revision()).orElseThrow());
             }
-            for (Manager manager : managers) {
+            for (FakeManager manager : managers) {
                 assertTrue(
-                        manager.published.netmap().saysTheSameAs(history.states.get(history.states.size() - 1)),
+                        manager.published.netmap().contentEquals(history.states.get(history.states.size() - 1)),
                         "seed " + (seed + run));
             }
         }
@@ -171,12 +177,12 @@ class NetmapDeltaTest {
     }
 
     @Test
-    void aDeltaLeadsToALaterRevision() {
-        DigestedNetmap mesh = DigestedNetmap.of(Meshes.mesh(5, 1));
+    void deltaMustAdvanceRevision() {
+        DigestedNetmap mesh = DigestedNetmap.of(TestNetmaps.mesh(5, 1));
         assertThrows(IllegalArgumentException.class, () -> NetmapDelta.between(mesh, mesh));
         assertEquals(
                 List.of(NodeId.of(0)),
-                NetmapDelta.between(mesh, mesh.next(Meshes.netmap(6, Stream.of())))
+                NetmapDelta.between(mesh, mesh.next(TestNetmaps.netmap(6, Stream.of())))
                         .removed());
     }
 }

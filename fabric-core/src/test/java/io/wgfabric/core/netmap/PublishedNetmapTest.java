@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PublishedNetmapTest {
-    private static StateVersion edition(long revision) {
+    private static StateVersion stateVersion(long revision) {
         return new StateVersion(1, new Revision(revision));
     }
 
@@ -23,92 +23,97 @@ class PublishedNetmapTest {
     }
 
     @Test
-    void aChangeAddsOneDeltaAndLeavesTheBase() {
-        PublishedNetmap first = PublishedNetmap.begin(Meshes.mesh(1, 50), Meshes.SIGNER);
-        PublishedNetmap second = first.next(Meshes.mesh(2, 51), Meshes.SIGNER);
+    void changeAddsDeltaAndKeepsBase() {
+        PublishedNetmap first = PublishedNetmap.of(TestNetmaps.mesh(1, 50), TestNetmaps.SIGNER);
+        PublishedNetmap second = first.next(TestNetmaps.mesh(2, 51), TestNetmaps.SIGNER);
 
         assertEquals(first.signed().base(), second.signed().base());
         assertEquals(1, second.signed().deltas().size());
-        assertEquals(new Revision(2), second.edition().revision());
-        assertNull(first.after(edition(1)));
+        assertEquals(new Revision(2), second.stateVersion().revision());
+        assertNull(first.nextDelta(stateVersion(1)));
         assertEquals(
                 new Revision(2),
-                Objects.requireNonNull(second.after(edition(1))).revision());
+                Objects.requireNonNull(second.nextDelta(stateVersion(1))).revision());
     }
 
     @Test
-    void theBaseIsSignedAgainOnlyOnceTheDeltasAreAsLong() {
-        PublishedNetmap published = PublishedNetmap.begin(Meshes.mesh(1, 20), Meshes.SIGNER);
+    void signsNewBaseOnlyWhenDeltasOutgrowIt() {
+        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 20), TestNetmaps.SIGNER);
         String base = published.signed().base();
         int bases = 0;
         int changes = 150;
         for (int i = 0; i < changes; i++) {
-            published = published.next(Meshes.mesh(2 + i, 21 + i), Meshes.SIGNER);
+            published = published.next(TestNetmaps.mesh(2 + i, 21 + i), TestNetmaps.SIGNER);
             SignedNetmap signed = published.signed();
             assertTrue(bytes(signed) <= signed.base().length());
             assertEquals(
-                    Meshes.mesh(2 + i, 21 + i),
-                    Meshes.verifier().verify(signed, 1).netmap());
+                    TestNetmaps.mesh(2 + i, 21 + i),
+                    TestNetmaps.verifier().verify(signed, 1).netmap());
             if (!signed.base().equals(base)) {
                 base = signed.base();
                 bases++;
             }
         }
-        // Growing from 20 to 170 by doubling takes few bases, and each is paid for by as many bytes of deltas.
+        // The base roughly doubles each time, so growing from 20 to 170 members needs only a few, amortized over the
+        // deltas.
         assertTrue(bases >= 2 && bases <= 8, bases + " bases for " + changes + " changes");
     }
 
     @Test
-    void whoIsALittleBehindGetsDeltasAcrossANewBase() {
-        PublishedNetmap published = PublishedNetmap.begin(Meshes.mesh(1, 10), Meshes.SIGNER);
+    void laggingNodeGetsDeltasAcrossNewBase() {
+        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER);
         long revision = 1;
         for (int bases = 0; bases < 3; bases++) {
             String base = published.signed().base();
             while (published.signed().base().equals(base)) {
                 revision++;
-                published = published.next(Meshes.mesh(revision, 10 + (int) revision), Meshes.SIGNER);
+                published = published.next(TestNetmaps.mesh(revision, 10 + (int) revision), TestNetmaps.SIGNER);
             }
         }
         assertEquals(0, published.signed().deltas().size());
         assertEquals(
                 new Revision(revision),
-                Objects.requireNonNull(published.after(edition(revision - 1))).revision());
-        assertNull(published.after(edition(1)), "too far behind");
-        assertNull(published.after(new StateVersion(2, new Revision(revision - 1))), "another epoch's");
+                Objects.requireNonNull(published.nextDelta(stateVersion(revision - 1)))
+                        .revision());
+        assertNull(published.nextDelta(stateVersion(1)), "too far behind");
+        assertNull(published.nextDelta(new StateVersion(2, new Revision(revision - 1))), "another epoch's");
     }
 
     @Test
-    void anotherSignerBeginsAnew() {
-        PublishedNetmap published =
-                PublishedNetmap.begin(Meshes.mesh(1, 10), Meshes.SIGNER).next(Meshes.mesh(2, 11), Meshes.SIGNER);
-        NetmapSigner second = Meshes.signer(Meshes.CLUSTER, 2, Meshes.AUTHORITY);
+    void newSignerStartsNewBase() {
+        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
+                .next(TestNetmaps.mesh(2, 11), TestNetmaps.SIGNER);
+        NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
 
-        PublishedNetmap anew = published.next(Meshes.mesh(3, 12), second);
+        PublishedNetmap restarted = published.next(TestNetmaps.mesh(3, 12), second);
 
-        assertEquals(0, anew.signed().deltas().size());
-        assertNull(anew.after(edition(2)));
-        assertNotEquals(published.signer().id(), anew.signer().id());
+        assertEquals(0, restarted.signed().deltas().size());
+        assertNull(restarted.nextDelta(stateVersion(2)));
+        assertNotEquals(published.signer().id(), restarted.signer().id());
     }
 
     @Test
-    void aWholeOneIsSignedWhenItIsAskedFor() {
-        PublishedNetmap published =
-                PublishedNetmap.begin(Meshes.mesh(1, 10), Meshes.SIGNER).next(Meshes.mesh(2, 11), Meshes.SIGNER);
+    void signsFullNetmapOnDemand() {
+        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
+                .next(TestNetmaps.mesh(2, 11), TestNetmaps.SIGNER);
 
-        PublishedNetmap whole = published.whole();
+        PublishedNetmap rebased = published.rebase();
 
-        assertEquals(Meshes.mesh(2, 11), Meshes.verifier().verify(whole.signed().base()));
-        assertSame(whole, whole.whole());
-        assertNotNull(whole.after(edition(1)));
+        assertEquals(
+                TestNetmaps.mesh(2, 11),
+                TestNetmaps.verifier().verify(rebased.signed().base()));
+        assertSame(rebased, rebased.rebase());
+        assertNotNull(rebased.nextDelta(stateVersion(1)));
     }
 
     @Test
-    void digestsOfEarlierRevisionsAreKnownWhileTheirDeltasAreKept() {
-        PublishedNetmap published = PublishedNetmap.begin(Meshes.mesh(1, 10), Meshes.SIGNER)
-                .next(Meshes.mesh(3, 11), Meshes.SIGNER)
-                .next(Meshes.mesh(7, 12), Meshes.SIGNER);
+    void knowsDigestsOfRetainedRevisions() {
+        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
+                .next(TestNetmaps.mesh(3, 11), TestNetmaps.SIGNER)
+                .next(TestNetmaps.mesh(7, 12), TestNetmaps.SIGNER);
 
-        assertEquals(Optional.of(DigestedNetmap.of(Meshes.mesh(3, 11)).digest()), published.digestAt(new Revision(3)));
+        assertEquals(
+                Optional.of(DigestedNetmap.of(TestNetmaps.mesh(3, 11)).digest()), published.digestAt(new Revision(3)));
         assertEquals(Optional.empty(), published.digestAt(new Revision(5)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(7)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(9)));

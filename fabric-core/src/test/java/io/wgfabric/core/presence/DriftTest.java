@@ -31,7 +31,7 @@ class DriftTest {
 
     private final NetmapSigner signer = signer();
     private final Drift drift = new Drift();
-    private PublishedNetmap published = PublishedNetmap.begin(netmap(1), signer);
+    private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
     private Instant now = START;
     private long state = 1;
 
@@ -145,8 +145,8 @@ class DriftTest {
         Revision one = new Revision(1);
         for (long total : new long[] {0, 2, 2, 5, 1}) {
             Heartbeat heartbeat = new Heartbeat(1, one, one, "1", "test", 0, null, null, digest(1), total, null, null);
-            drift.heard(NODE, heartbeat, true, published, published.edition(), now);
-            drift.heard(NODE, heartbeat, false, published, published.edition(), now);
+            drift.heard(NODE, heartbeat, true, published, published.stateVersion(), now);
+            drift.heard(NODE, heartbeat, false, published, published.stateVersion(), now);
         }
         // After a restart the agent counts from nothing again.
         assertEquals(6, drift.refused());

@@ -93,7 +93,7 @@ class MeshTest {
         assertEquals(Reason.INVALID, reasonOf(approve(1, POOL)), "the fabric is no network behind a node");
         hub(1, true).orThrow();
         topology(Topology.HUB).orThrow();
-        assertTrue(netmap().isHubbed());
+        assertTrue(netmap().isHubAndSpoke());
         assertTrue(member(1).isHub());
         assertFalse(member(2).isHub());
         assertEquals(Reason.INVALID, reasonOf(hub(1, false)), "the last one stays");

@@ -26,10 +26,10 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.netmap.Meshes;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapViews;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.core.netmap.TestNetmaps;
 import io.wgfabric.core.replica.StateView;
 import java.util.List;
 import java.util.Set;
@@ -43,7 +43,7 @@ class SpokeTest {
     private static final Prefix OFFICE = Prefix.parse("192.168.7.0/24");
 
     private final Commands commands = Commands.bootstrapped("10.0.0.0/24");
-    private final NetmapPublisher publisher = new NetmapPublisher(() -> Meshes.SIGNER);
+    private final NetmapPublisher publisher = new NetmapPublisher(() -> TestNetmaps.SIGNER);
     private TokenId token = TokenId.of(0);
 
     @BeforeEach
@@ -128,7 +128,8 @@ class SpokeTest {
 
     private List<FilterRule> filter(long node) {
         Netmap netmap = told(node).netmap();
-        return netmap.filterOf(netmap.member(NodeId.of(node)).orElseThrow()).orElseThrow();
+        return netmap.filterRulesFor(netmap.member(NodeId.of(node)).orElseThrow())
+                .orElseThrow();
     }
 
     @Test
@@ -143,9 +144,9 @@ class SpokeTest {
         assertSame(second, told(2));
         assertNotSame(third, told(3));
         assertNotSame(hub, told(1));
-        assertTrue(NetmapViews.concerns(view(), node(3), node(1)));
-        assertFalse(NetmapViews.concerns(view(), node(3), node(2)));
-        assertTrue(NetmapViews.concerns(view(), node(1), node(2)), "a hub concerns everybody");
+        assertTrue(SpokeNetmapFactory.affects(view(), node(3), node(1)));
+        assertFalse(SpokeNetmapFactory.affects(view(), node(3), node(2)));
+        assertTrue(SpokeNetmapFactory.affects(view(), node(1), node(2)), "a hub concerns everybody");
 
         reach(1, "192.0.2.9");
 
@@ -158,8 +159,8 @@ class SpokeTest {
         commands.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)))
                 .orThrow();
 
-        assertEquals(List.of(OFFICE), told(2).netmap().routesBeyondHubs());
-        assertEquals(List.of(), told(1).netmap().routesBeyondHubs(), "a hub sees whose they are");
+        assertEquals(List.of(OFFICE), told(2).netmap().routesViaHubs());
+        assertEquals(List.of(), told(1).netmap().routesViaHubs(), "a hub sees whose they are");
     }
 
     @Test

@@ -62,7 +62,7 @@ final class Announcement {
     }
 
     private @Nullable NodeId receiver() {
-        Netmap.Spoke spoke = published.netmap().spoke();
+        Netmap.SpokeConfig spoke = published.netmap().spoke();
         return spoke == null ? null : spoke.receiver();
     }
 
@@ -71,17 +71,17 @@ final class Announcement {
      * a newer one than this manager is sent nothing.
      */
     @Nullable Lines after(Told told) {
-        StateVersion newest = published.edition();
+        StateVersion newest = published.stateVersion();
         boolean follows = published.signer().id().equals(told.signer());
         if (newest.isBefore(told.seen()) || (follows && newest.equals(told.seen()))) {
             return null;
         }
-        List<PublishedNetmap.Delta> missed = follows ? published.since(told.seen()) : List.of();
+        List<PublishedNetmap.PublishedDelta> missed = follows ? published.deltasSince(told.seen()) : List.of();
         return missed.isEmpty() ? full() : new Lines(join(missed), new Told(newest, told.signer()));
     }
 
-    private byte[] join(List<PublishedNetmap.Delta> missed) {
-        PublishedNetmap.Delta first = missed.get(0);
+    private byte[] join(List<PublishedNetmap.PublishedDelta> missed) {
+        PublishedNetmap.PublishedDelta first = missed.get(0);
         if (missed.size() == 1) {
             return first.line();
         }
@@ -106,7 +106,8 @@ final class Announcement {
                     String text = Json.mapper().writeValueAsString(new Full(signed.base(), signed.deltas())) + "\n";
                     line = new Lines(
                             text.getBytes(StandardCharsets.UTF_8),
-                            new Told(published.edition(), published.signer().id()));
+                            new Told(
+                                    published.stateVersion(), published.signer().id()));
                     full = line;
                 }
             }

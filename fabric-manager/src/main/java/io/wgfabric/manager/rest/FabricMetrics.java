@@ -93,7 +93,7 @@ final class FabricMetrics implements AutoCloseable {
         FunctionCounter.builder(
                         "fabric.configuration.signatures",
                         core,
-                        c -> c.keyring().signer().signatures())
+                        c -> c.keyring().signer().signatureCount())
                 .description("Configurations and deltas that were signed here with the key that is used now")
                 .register(registry);
         gauge(

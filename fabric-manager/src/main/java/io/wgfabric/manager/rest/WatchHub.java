@@ -9,8 +9,8 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.netmap.NetmapViews;
 import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -235,7 +235,7 @@ final class WatchHub implements AutoCloseable {
 
     /** Returns what a node is told: the same as all others, or, if it is a spoke, what was signed for it alone. */
     private Announcement announcement(FabricView view, Watcher watcher, Announcement forAll) {
-        if (!NetmapViews.isSpoke(view, watcher.node())) {
+        if (!SpokeNetmapFactory.isSpoke(view, watcher.node())) {
             return forAll;
         }
         PublishedNetmap published =
@@ -311,7 +311,7 @@ final class WatchHub implements AutoCloseable {
         StateVersion newestSeen = StateVersion.NONE;
         for (Watcher watcher : watchers) {
             StateVersion seen = watcher.told().seen();
-            if (NetmapViews.isSpoke(view, watcher.node())) {
+            if (SpokeNetmapFactory.isSpoke(view, watcher.node())) {
                 continue;
             }
             if (newestSeen.isBefore(seen) && !edition.isBefore(seen)) {

@@ -48,7 +48,7 @@ final class Credentials {
     void follow(FabricView view) {
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(seen)) {
-            believe(TrustBundle.of(Netmap.authorities(view)));
+            believe(TrustBundle.of(Netmap.caCertificates(view)));
             seen = keys;
         }
     }

@@ -61,7 +61,7 @@ final class MembershipQuestion {
                 fabric.clock());
         StateVersion joined;
         try {
-            joined = folder.configuration(fabric.clock()).edition();
+            joined = folder.configuration(fabric.clock()).stateVersion();
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "the stored configuration cannot be verified: {0}", e.getMessage());
             joined = StateVersion.NONE;

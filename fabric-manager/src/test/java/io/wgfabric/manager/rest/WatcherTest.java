@@ -100,7 +100,7 @@ class WatcherTest {
     }
 
     private List<PublishedNetmap> history(int changes) {
-        List<PublishedNetmap> all = new ArrayList<>(List.of(PublishedNetmap.begin(netmap(1), SIGNER)));
+        List<PublishedNetmap> all = new ArrayList<>(List.of(PublishedNetmap.of(netmap(1), SIGNER)));
         for (int revision = 2; revision <= changes + 1; revision++) {
             all.add(all.get(all.size() - 1).next(netmap(revision), SIGNER));
         }
@@ -118,7 +118,7 @@ class WatcherTest {
         assertEquals(1, writes.size(), "one write at a time");
         PublishedNetmap newest = history.get(3);
         StateVersion second = new StateVersion(1, new Revision(2));
-        boolean kept = newest.after(second) != null;
+        boolean kept = newest.nextDelta(second) != null;
 
         drain();
 

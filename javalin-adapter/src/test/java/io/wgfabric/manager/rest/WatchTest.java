@@ -88,7 +88,7 @@ class WatchTest {
                     have = verifier()
                             .verify(new SignedNetmap(read.path("netmap").asString(), followed), 1);
                 } else if (read.has("delta")) {
-                    have = verifier().follow(Objects.requireNonNull(have), line, 1);
+                    have = verifier().applyDelta(Objects.requireNonNull(have), line, 1);
                     deltas++;
                 }
                 return read;
@@ -139,7 +139,8 @@ class WatchTest {
     private String query(LoneManager.Joined node) {
         VerifiedNetmap got =
                 verifier().verify(Objects.requireNonNull(node.answer().signed()), 1);
-        return "?epoch=" + got.edition().epoch() + "&revision=" + got.edition().revision() + "&signer=" + got.signer();
+        return "?epoch=" + got.stateVersion().epoch() + "&revision="
+                + got.stateVersion().revision() + "&signer=" + got.signer();
     }
 
     private long revision() {
@@ -214,7 +215,7 @@ class WatchTest {
 
             assertTrue(lines.deltas > 0, "told by deltas");
             assertTrue(
-                    netmap.saysTheSameAs(Netmap.of(manager.core.fabric().view()).orElseThrow()));
+                    netmap.contentEquals(Netmap.of(manager.core.fabric().view()).orElseThrow()));
         }
     }
 
@@ -228,7 +229,7 @@ class WatchTest {
         growTo(1);
         PublishedNetmap newest =
                 manager.core.netmaps().at(manager.core.fabric().view()).orElseThrow();
-        assertEquals(1, newest.since(told).size());
+        assertEquals(1, newest.deltasSince(told).size());
     }
 
     @Test
@@ -299,7 +300,7 @@ class WatchTest {
             for (Lines lines : all) {
                 lines.netmap();
             }
-            long before = manager.core.keyring().signer().signatures();
+            long before = manager.core.keyring().signer().signatureCount();
             long bytes = all.get(0).bytes;
             change(peer.id(), 7);
             for (Lines lines : all) {
@@ -311,7 +312,7 @@ class WatchTest {
                                 .endpoints()
                                 .mainPort());
             }
-            assertEquals(1, manager.core.keyring().signer().signatures() - before);
+            assertEquals(1, manager.core.keyring().signer().signatureCount() - before);
             assertTrue(all.get(0).bytes - bytes <= 700, (all.get(0).bytes - bytes) + " bytes for a change");
         } finally {
             for (Lines lines : all) {

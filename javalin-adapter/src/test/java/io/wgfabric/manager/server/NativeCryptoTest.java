@@ -96,7 +96,7 @@ class NativeCryptoTest {
                 .line();
         assertTrue(delta.length() > 1 << 20, delta.length() + " characters");
         VerifiedNetmap had = verifier.verify(new SignedNetmap(signer.sign(first), List.of()), 0);
-        assertEquals(MANY, verifier.follow(had, delta, 0).netmap().members().size());
+        assertEquals(MANY, verifier.applyDelta(had, delta, 0).netmap().members().size());
     }
 
     private static Netmap.Member member(int number) {

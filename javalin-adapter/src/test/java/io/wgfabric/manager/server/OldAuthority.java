@@ -107,7 +107,7 @@ final class OldAuthority {
     String netmap(Netmap like) {
         KeyPair signing = KeyPairs.generateEd25519();
         X509Certificate signer = authority.issueNetmapSigner(
-                cluster, Math.max(1, like.signersFrom()), signing.getPublic(), Instant.now());
+                cluster, Math.max(1, like.minSignerGeneration()), signing.getPublic(), Instant.now());
         return new NetmapSigner(signing.getPrivate(), signer, authority.certificate())
                 .sign(new Netmap(
                         like.cluster(),

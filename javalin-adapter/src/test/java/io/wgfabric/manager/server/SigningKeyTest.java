@@ -86,9 +86,9 @@ class SigningKeyTest {
             there.admit(there.offered());
             retire(admin, SigningKeyType.CONFIG);
 
-            assertEquals(2, there.admit(there.offered()).signersFrom());
+            assertEquals(2, there.admit(there.offered()).minSignerGeneration());
             assertThrows(CryptoException.class, () -> there.admit(signedBefore));
-            assertEquals(2, away.admit(away.offered()).signersFrom());
+            assertEquals(2, away.admit(away.offered()).minSignerGeneration());
             assertEquals(known.members(), away.admit(away.offered()).members());
         }
     }

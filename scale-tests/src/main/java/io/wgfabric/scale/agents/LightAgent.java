@@ -3,7 +3,7 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.GapException;
+import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.Presence;
@@ -337,7 +337,7 @@ final class LightAgent {
             } else if (line.startsWith("{\"gone\":")) {
                 counts.gone.increment();
             }
-        } catch (GapException e) {
+        } catch (NetmapGapException e) {
             counts.gaps.increment();
             now = now.withoutSigner();
             timer.execute(from::end);
@@ -354,10 +354,10 @@ final class LightAgent {
         }
     }
 
-    private void follow(String line) throws GapException {
+    private void follow(String line) throws NetmapGapException {
         VerifiedNetmap have = verified;
         if (have != null) {
-            verified = membership.verifier().follow(have, line, 1);
+            verified = membership.verifier().applyDelta(have, line, 1);
         }
     }
 

@@ -44,7 +44,7 @@ final class ToldTest {
     @Test
     void isWhatANodeThatVerifiesWouldSay() {
         NetmapSigner signer = signer();
-        PublishedNetmap published = PublishedNetmap.begin(netmap(41, 1420), signer);
+        PublishedNetmap published = PublishedNetmap.of(netmap(41, 1420), signer);
         VerifiedNetmap verified = verifier.verify(published.signed(), 1);
         assertEquals(new Told(3, 41, verified.signer()), Told.of(published.signed()));
         assertEquals(

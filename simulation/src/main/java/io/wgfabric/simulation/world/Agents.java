@@ -109,7 +109,9 @@ final class Agents {
         Netmap fresh = netmap(state);
         if (fresh != null) {
             Netmap last = published.get(agent.manager());
-            if (last == null || !last.saysTheSameAs(fresh) || fresh.edition().isBefore(last.edition())) {
+            if (last == null
+                    || !last.contentEquals(fresh)
+                    || fresh.stateVersion().isBefore(last.stateVersion())) {
                 last = fresh;
                 published.put(agent.manager(), fresh);
             }

@@ -98,7 +98,7 @@ final class SimulatedAgent {
         Netmap offered = line.netmap();
         Netmap known = current;
         if (!line.isGenuine()
-                || (known != null && offered.edition().isBefore(known.edition()))
+                || (known != null && offered.stateVersion().isBefore(known.stateVersion()))
                 || offered.member(node).isEmpty()) {
             return;
         }
@@ -131,6 +131,6 @@ final class SimulatedAgent {
     /** Returns whether it has what this newest configuration says, or knows that it has no part in it. */
     boolean isCurrent(Netmap newest) {
         Netmap known = current;
-        return newest.member(node).isEmpty() ? quarantined : known != null && known.saysTheSameAs(newest);
+        return newest.member(node).isEmpty() ? quarantined : known != null && known.contentEquals(newest);
     }
 }

@@ -21,28 +21,28 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Makes configurations, and the signers of them. */
-public final class Meshes {
+/** Creates netmaps, signers and verifiers for tests. */
+public final class TestNetmaps {
     static final ClusterId CLUSTER = ClusterId.of(7);
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00.123456789Z");
-    static final CertificateAuthority AUTHORITY = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
-    public static final NetmapSigner SIGNER = signer(CLUSTER, 1, AUTHORITY);
+    static final CertificateAuthority CA = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), NOW);
+    public static final NetmapSigner SIGNER = signer(CLUSTER, 1, CA);
 
-    private Meshes() {}
+    private TestNetmaps() {}
 
-    static NetmapSigner signer(ClusterId cluster, int generation, CertificateAuthority authority) {
-        KeyPair pair = KeyPairs.generateEd25519();
+    static NetmapSigner signer(ClusterId cluster, int generation, CertificateAuthority ca) {
+        KeyPair keyPair = KeyPairs.generateEd25519();
         return new NetmapSigner(
-                pair.getPrivate(),
-                authority.issueNetmapSigner(cluster, generation, pair.getPublic(), NOW),
-                authority.certificate());
+                keyPair.getPrivate(),
+                ca.issueNetmapSigner(cluster, generation, keyPair.getPublic(), NOW),
+                ca.certificate());
     }
 
     static NetmapVerifier verifier() {
-        return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(AUTHORITY.certificate()), () -> NOW);
+        return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(CA.certificate()), () -> NOW);
     }
 
-    /** @param version another version makes a member that differs */
+    /** @param version varies the member's keys */
     static Member member(int number, int version) {
         return new Member(
                 NodeId.of(number),
@@ -58,10 +58,10 @@ public final class Meshes {
                 null);
     }
 
-    private static PublicKey key(int number, int version, int plane) {
+    private static PublicKey key(int number, int version, int slot) {
         byte[] bytes = new byte[PublicKey.BYTES];
         for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = (byte) (31 * number + 7 * version + plane * 101 + i * 13);
+            bytes[i] = (byte) (31 * number + 7 * version + slot * 101 + i * 13);
         }
         return PublicKey.of(bytes);
     }
@@ -76,7 +76,7 @@ public final class Meshes {
                 members.sorted(Comparator.comparing(Member::id)).toList());
     }
 
-    /** Returns a mesh of so many members. */
+    /** Returns a full-mesh netmap with the given number of members. */
     static Netmap mesh(long revision, int members) {
         return netmap(revision, IntStream.range(0, members).mapToObj(number -> member(number, 0)));
     }

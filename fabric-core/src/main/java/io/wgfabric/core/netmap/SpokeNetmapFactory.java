@@ -1,0 +1,131 @@
+package io.wgfabric.core.netmap;
+
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.access.FilterRule;
+import io.wgfabric.core.access.FlowEndpoint;
+import io.wgfabric.core.access.PacketFilterCompiler;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds per-spoke netmaps for one state of a hub-and-spoke cluster. A spoke's netmap lists only the hubs, managers,
+ * devices and the spoke itself, so changes to other spokes do not affect it and building it does not scan them. In a
+ * full mesh, all nodes share one netmap. Immutable.
+ */
+public final class SpokeNetmapFactory {
+    private final FabricView view;
+
+    /** The netmap without its members. */
+    private final Netmap header;
+
+    /** The members in every spoke's netmap, sorted by ID. */
+    private final List<Member> visibleMembers = new ArrayList<>();
+
+    /**
+     * The subnet routes of spokes. Default routes are excluded, because only nodes with a direct tunnel can use an exit
+     * node.
+     */
+    private final List<Prefix> routes;
+
+    private final Set<String> policyTags;
+
+    /** Null if there is no access policy. */
+    private final @Nullable PacketFilterCompiler filters;
+
+    private SpokeNetmapFactory(Cluster cluster, FabricView view) {
+        this.view = view;
+        header = Netmap.of(cluster, view, List.of());
+        policyTags = Netmap.policyTags(cluster);
+        List<AccessRule> rules = header.rules();
+        filters = rules == null
+                ? null
+                : new PacketFilterCompiler(
+                        rules,
+                        view.nodes().stream()
+                                .filter(Node::isActive)
+                                .map(FlowEndpoint::of)
+                                .toList(),
+                        cluster.pools());
+        List<Prefix> spokeRoutes = new ArrayList<>();
+        for (Node node : cluster.gateways() == null ? view.routers() : view.nodes()) {
+            if (!node.isActive()) {
+                continue;
+            }
+            if (isVisibleToSpokes(node)) {
+                visibleMembers.add(Member.of(node, policyTags));
+            } else {
+                spokeRoutes.addAll(node.routing().activeRoutes());
+            }
+        }
+        spokeRoutes.removeIf(route -> route.length() == 0);
+        Collections.sort(spokeRoutes);
+        routes = List.copyOf(spokeRoutes);
+    }
+
+    /** @throws java.util.NoSuchElementException if the cluster is not bootstrapped */
+    public static SpokeNetmapFactory of(FabricView view) {
+        return new SpokeNetmapFactory(view.cluster().orElseThrow(), view);
+    }
+
+    /** Returns whether a node is a spoke, and therefore gets its own netmap. */
+    public static boolean isSpoke(FabricView view, NodeId node) {
+        return isHubAndSpoke(view)
+                && view.node(node)
+                        .filter(member -> member.isActive() && !isVisibleToSpokes(member))
+                        .isPresent();
+    }
+
+    /** Returns whether a change to one node affects another node's netmap. */
+    public static boolean affects(FabricView view, Node changed, Node other) {
+        return changed.id().equals(other.id())
+                || !isHubAndSpoke(view)
+                || isVisibleToSpokes(changed)
+                || isVisibleToSpokes(other);
+    }
+
+    private static boolean isHubAndSpoke(FabricView view) {
+        return view.cluster()
+                .map(Cluster::meshSettings)
+                .filter(mesh -> mesh.topology() == Topology.HUB)
+                .isPresent();
+    }
+
+    /**
+     * Returns whether spokes have a node in their netmaps. Devices are included because spokes must know which gateway
+     * their packets come from.
+     */
+    private static boolean isVisibleToSpokes(Node node) {
+        return node.isHub() || node.isManager() || node.isDevice();
+    }
+
+    public StateVersion stateVersion() {
+        return header.stateVersion();
+    }
+
+    /** Returns a node's netmap, which is the shared one unless the node is a spoke. */
+    public Netmap of(NodeId node) {
+        if (!isSpoke(view, node)) {
+            return Netmap.of(view).orElseThrow();
+        }
+        List<Member> members = new ArrayList<>(visibleMembers);
+        Node self = view.node(node).orElseThrow();
+        members.add(Member.of(self, policyTags));
+        members.sort(Comparator.comparing(Member::id));
+        List<FilterRule> filter = filters == null
+                ? null
+                : filters.compile(FlowEndpoint.of(self), self.routing().activeRoutes());
+        return header.with(header.revision(), members, new Netmap.SpokeConfig(node, routes, filter));
+    }
+}
