@@ -1,17 +1,18 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the heartbeats of a node, and decides which of them are left out. While its watch stream shows a manager that
- * it is there, a node sends only those that have news, and one every {@link Presence#HEARTBEAT_AT_REST}. Confined to
+ * it is there, a node sends only those that have news, and one every {@link PresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Confined to
  * one thread.
  */
 final class Beats {
-    private static final long AT_REST = Presence.HEARTBEAT_AT_REST.dividedBy(Presence.HEARTBEAT);
+    private static final long AT_REST =
+            PresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(PresenceTracker.HEARTBEAT_INTERVAL);
 
     /** The number of heartbeats so far, also of those that were left out. */
     private int count;

@@ -7,7 +7,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.presence.SteadyClock;
+import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class CertificateRenewal {
         this.store = store;
         this.client = client;
         this.clock = clock;
-        steady = new SteadyClock(clock);
+        steady = new MonotonicClock(clock);
         identity = store.identity();
         shown = store.certificate();
         shownTo = store.authorities();

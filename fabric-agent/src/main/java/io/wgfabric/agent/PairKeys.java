@@ -8,7 +8,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
@@ -167,7 +167,7 @@ final class PairKeys {
                 "/v1/nodes/" + self + "/preshared-keys",
                 new PresharedKeyRequest(pairs),
                 PresharedKeyAnswer.class,
-                Presence.HEARTBEAT);
+                PresenceTracker.HEARTBEAT_INTERVAL);
         Map<Pair, PresharedKey> given = new HashMap<>();
         for (PresharedKeyAnswer.Given each : answer.keys()) {
             if (pairs.contains(each.pair())) {

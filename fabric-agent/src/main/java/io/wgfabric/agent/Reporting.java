@@ -16,7 +16,7 @@ import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.core.wire.Devices.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
@@ -167,7 +167,7 @@ final class Reporting {
     }
 
     void start() {
-        long period = Presence.HEARTBEAT.toMillis();
+        long period = PresenceTracker.HEARTBEAT_INTERVAL.toMillis();
         ScheduledFuture<?> unused = talking.scheduleWithFixedDelay(() -> talk(true), 0, period, TimeUnit.MILLISECONDS);
     }
 

@@ -23,7 +23,7 @@ import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.RejectionAggregator;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.DeviceRules;
 import io.wgfabric.core.state.InternalCommand;
@@ -62,7 +62,7 @@ public final class DeviceAdmission {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final RejectionAggregator rejections;
-    private final Presence presence;
+    private final PresenceTracker presence;
     private final Function<FabricView, Bytes> sealingKey;
 
     /** @param sealingKey returns the sealing key for a view */
@@ -70,7 +70,7 @@ public final class DeviceAdmission {
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             RejectionAggregator rejections,
-            Presence presence,
+            PresenceTracker presence,
             Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.keyring = keyring;

@@ -25,7 +25,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.wire.JoinAnswer;
@@ -57,7 +57,7 @@ public final class NodeAdmission {
     /** How often a join checks whether the node that it replaces has gone offline. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private static final Duration REPLACEMENT_TIMEOUT = Presence.OFFLINE_AFTER.plusSeconds(2);
+    private static final Duration REPLACEMENT_TIMEOUT = PresenceTracker.OFFLINE_AFTER.plusSeconds(2);
 
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;

@@ -32,7 +32,7 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.InternalCommand;
@@ -185,7 +185,7 @@ class EmbeddedFabricTest {
     void controllerAdvancesRotationThroughAllPhases() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
@@ -193,7 +193,8 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
 
-        presence.heard(a.node().id(), convergedAt(fabric.fabric().view().revision()));
+        presence.recordHeartbeat(
+                a.node().id(), convergedAt(fabric.fabric().view().revision()));
         controller.tick();
         now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
@@ -210,7 +211,7 @@ class EmbeddedFabricTest {
     void rotationSkipsSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
@@ -227,11 +228,11 @@ class EmbeddedFabricTest {
     @Test
     void rotationIgnoresTunnelsToSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        Presence presence = new Presence(() -> now[0]);
+        PresenceTracker presence = new PresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer b = join(request(token(0).text(), "b", "j2"));
-        presence.heard(b.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(b.node().id(), convergedAt(Revision.ZERO));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         Revision moveRevision = fabric.fabric().view().revision();
@@ -259,17 +260,17 @@ class EmbeddedFabricTest {
     @Test
     void rotationWaitsOnlyOnceForStraggler() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        Presence presence = new Presence(() -> now[0]);
+        PresenceTracker presence = new PresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         JoinAnswer hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
         now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
-        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(presence, controller, now, a);
         controller.tick();
         now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
@@ -277,14 +278,18 @@ class EmbeddedFabricTest {
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
 
         publish(a, InterfaceSlot.MAIN);
-        presence.heard(hostile.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(presence, controller, now, a);
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     private static void heartbeatAndTick(
-            Presence presence, LeaderController controller, Instant[] now, JoinAnswer node, Heartbeat heartbeat) {
-        presence.heard(node.node().id(), heartbeat);
+            PresenceTracker presence,
+            LeaderController controller,
+            Instant[] now,
+            JoinAnswer node,
+            Heartbeat heartbeat) {
+        presence.recordHeartbeat(node.node().id(), heartbeat);
         controller.tick();
         now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
@@ -294,12 +299,12 @@ class EmbeddedFabricTest {
     void abortsRotationOfOfflineNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now[0] = now[0].plus(Presence.OFFLINE_AFTER);
+        now[0] = now[0].plus(PresenceTracker.OFFLINE_AFTER);
         controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -308,13 +313,13 @@ class EmbeddedFabricTest {
     void abortsRotationWhenPhaseTimesOut() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinAnswer a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
         now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
-        presence.heard(a.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(a.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -323,7 +328,7 @@ class EmbeddedFabricTest {
     void removesOfflineEphemeralNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         TokenIssuer.IssuedToken token = fabric.tokens()
                 .issue(
@@ -336,7 +341,7 @@ class EmbeddedFabricTest {
         JoinAnswer offline = join(request(token.text(), "goes", "j2"));
         controller.tick();
         now[0] = now[0].plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
-        presence.heard(online.node().id(), convergedAt(Revision.ZERO));
+        presence.recordHeartbeat(online.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
         assertTrue(fabric.fabric().view().node(offline.node().id()).isPresent());
         now[0] = now[0].plusMillis(1);
@@ -358,9 +363,11 @@ class EmbeddedFabricTest {
         return rotation.phase();
     }
 
-    private void convergeAndTick(Presence presence, LeaderController controller, Instant[] now, JoinAnswer... nodes) {
+    private void convergeAndTick(
+            PresenceTracker presence, LeaderController controller, Instant[] now, JoinAnswer... nodes) {
         for (JoinAnswer node : nodes) {
-            presence.heard(node.node().id(), convergedAt(fabric.fabric().view().revision()));
+            presence.recordHeartbeat(
+                    node.node().id(), convergedAt(fabric.fabric().view().revision()));
         }
         controller.tick();
         now[0] = now[0].plus(LeaderController.DRAIN_DELAY);

@@ -6,7 +6,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;
@@ -50,9 +50,9 @@ public final class FailoverPlanner {
     }
 
     private final FabricView view;
-    private final Presence presence;
+    private final PresenceTracker presence;
 
-    public FailoverPlanner(FabricView view, Presence presence) {
+    public FailoverPlanner(FabricView view, PresenceTracker presence) {
         this.view = view;
         this.presence = presence;
     }
@@ -160,7 +160,9 @@ public final class FailoverPlanner {
                 && !isSilent(hub)
                 && presence.last(hub.id())
                         .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
-                                && !last.since().plus(Presence.OFFLINE_AFTER).isAfter(last.at()))
+                                && !last.since()
+                                        .plus(PresenceTracker.OFFLINE_AFTER)
+                                        .isAfter(last.at()))
                         .isPresent();
     }
 
@@ -228,7 +230,7 @@ public final class FailoverPlanner {
 
     private boolean isSilent(Node node) {
         return presence.silence(node.id())
-                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : Presence.OFFLINE_AFTER)
+                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : PresenceTracker.OFFLINE_AFTER)
                 >= 0;
     }
 
@@ -239,9 +241,9 @@ public final class FailoverPlanner {
                 .toList();
     }
 
-    private Optional<Presence.Visit> liveSession(Node node) {
+    private Optional<PresenceTracker.DeviceSession> liveSession(Node node) {
         return node.isDevice() && node.isActive()
-                ? presence.visit(node.id()).filter(session -> session.isLive(presence.now()))
+                ? presence.deviceSession(node.id()).filter(session -> session.isLive(presence.now()))
                 : Optional.empty();
     }
 }

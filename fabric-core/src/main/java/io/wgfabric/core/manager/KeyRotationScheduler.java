@@ -7,7 +7,7 @@ import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PresharedKeyState;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ final class KeyRotationScheduler {
      *
      * @param now the current time, on the same clock as the state's timestamps
      */
-    List<Node> due(FabricView view, Presence presence, Instant now) {
+    List<Node> due(FabricView view, PresenceTracker presence, Instant now) {
         Duration maxAge = view.cluster()
                 .map(Cluster::meshSettings)
                 .map(MeshSettings::rotateEvery)
@@ -69,7 +69,7 @@ final class KeyRotationScheduler {
                 .filter(node -> mayRetry(node, maxAge, generation, now))
                 .filter(node -> presence.hasTunnel(node.id()))
                 // An offline node cannot rotate; it becomes due when it returns.
-                .filter(node -> presence.status(node.id()) == Presence.Status.ONLINE)
+                .filter(node -> presence.status(node.id()) == PresenceTracker.Status.ONLINE)
                 .sorted(Comparator.comparing(Node::keysValidSince))
                 .limit(batchSize(active))
                 .toList();

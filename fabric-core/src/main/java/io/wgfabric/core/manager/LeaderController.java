@@ -23,7 +23,7 @@ import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.netmap.SpokeNetmapFactory;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
@@ -90,7 +90,7 @@ public final class LeaderController {
 
     private final Fabric fabric;
     private final ReplicatedLog log;
-    private final Presence presence;
+    private final PresenceTracker presence;
     private final InstantSource clock;
     private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
     private final KeyRotationScheduler rotationScheduler = new KeyRotationScheduler();
@@ -129,7 +129,7 @@ public final class LeaderController {
      * @param presence tracks node liveness; its clock measures elapsed time
      * @param clock the clock against which commands are evaluated
      */
-    public LeaderController(Fabric fabric, ReplicatedLog log, Presence presence, InstantSource clock) {
+    public LeaderController(Fabric fabric, ReplicatedLog log, PresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
         this.presence = presence;
@@ -371,7 +371,7 @@ public final class LeaderController {
         boolean converged = unconverged.stream().allMatch(this::isSkipped);
         Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
         phases.put(node.id(), new PhaseProgress(rotation, progress.startedAt(), converged ? convergedSince : null));
-        boolean offline = presence.status(node.id()) == Presence.Status.OFFLINE;
+        boolean offline = presence.status(node.id()) == PresenceTracker.Status.OFFLINE;
         boolean timedOut = !now.isBefore(progress.startedAt().plus(PHASE_TIMEOUT));
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut

@@ -20,191 +20,192 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The time that the managers agree on: the latest that the clocks of a majority of the log's voters have reached, as an
- * entry is committed once a majority has it. So no clock that is ahead moves it while a majority is right, and of two
- * that differ the earlier one counts: time that stands still can be mended, what has expired cannot.
+ * Computes the cluster time: the latest time that the clocks of a majority of voters have reached. A fast clock cannot
+ * advance it while a majority is correct. Of two clocks the earlier one wins, because stalled time can be fixed but
+ * expiry cannot be undone.
  *
- * <p>Each manager tells the others once a second what its clock says, and counts on from what it was told by a clock
- * that nobody sets. Thread-safe.
+ * <p>Each manager broadcasts its wall-clock time once per second and extrapolates the others' times with a monotonic
+ * clock. Thread-safe.
  */
 public final class ClusterClock implements InstantSource {
-    /** The pause between two messages in which a manager tells its time. */
-    public static final Duration TELL = Duration.ofSeconds(1);
+    /** The interval between a manager's time broadcasts. */
+    public static final Duration BROADCAST_INTERVAL = Duration.ofSeconds(1);
+
+    /** The maximum tolerated clock skew between managers. Message delay cannot explain a larger difference. */
+    public static final Duration MAX_SKEW = Duration.ofSeconds(5);
+
+    /** A clock that appears to fall back by up to this amount is assumed to be correct, and its message delayed. */
+    private static final Duration MAX_MESSAGE_DELAY = Duration.ofSeconds(1);
 
     /**
-     * The greatest difference from the others' clocks: one that is farther away is wrong, since no message takes so
-     * long.
+     * The number of consecutive skewed readings before a warning is logged. A suspended process briefly receives stale
+     * times.
      */
-    public static final Duration NEAR = Duration.ofSeconds(5);
+    private static final int SKEW_WARNING_THRESHOLD = 3;
 
-    /** A clock that seems to be at most this far behind what it told before is not: that message took longer. */
-    private static final Duration LATE = Duration.ofSeconds(1);
-
-    /**
-     * The number of times in a row that a clock must be found wrong before that is logged: a process that was stopped
-     * hears old times.
-     */
-    private static final int SURE = 3;
-
-    private static final byte[] BEGIN = {'{', '"', 'c', 'l'};
+    private static final byte[] DATAGRAM_PREFIX = {'{', '"', 'c', 'l'};
     private static final Logger LOGGER = System.getLogger(ClusterClock.class.getName());
 
     /**
-     * The message in which a manager tells its time.
+     * The datagram in which a manager broadcasts its time.
      *
-     * @param clock the time of the sender's clock
-     * @param asks true if the sender does not know enough clocks yet, and wants to be told at once; null otherwise
+     * @param clock the sender's wall-clock time
+     * @param asks true if the sender lacks a quorum of readings and requests an immediate reply; otherwise null
      */
-    public record Told(Instant clock, @Nullable Boolean asks) {}
+    public record ClockMessage(Instant clock, @Nullable Boolean asks) {}
 
-    private final InstantSource own;
-    private final InstantSource steady;
+    private final InstantSource wallClock;
+    private final InstantSource monotonicClock;
     private final Supplier<LogStatus> status;
     private final Consumer<byte[]> broadcast;
 
-    /** The times by which the others' clocks are ahead of the steady one. */
-    private final Map<String, Duration> others = new ConcurrentHashMap<>();
+    /** The offset of each other manager's clock from the local monotonic clock. */
+    private final Map<String, Duration> offsets = new ConcurrentHashMap<>();
 
-    /** The time by which the running time is ahead of the steady clock, as far as it is known. */
-    private @Nullable Duration running;
+    /** The offset of the cluster uptime from the local monotonic clock, if known. */
+    private @Nullable Duration uptimeOffset;
 
-    private int wrong;
+    private int skewedCount;
 
     /**
-     * @param own the clock of this machine
-     * @param steady a clock that is never set
+     * @param wallClock this host's wall clock
+     * @param monotonicClock a monotonic clock
      */
-    public ClusterClock(InstantSource own, InstantSource steady, ReplicatedLog log) {
-        this(own, steady, log::status, log::broadcast);
+    public ClusterClock(InstantSource wallClock, InstantSource monotonicClock, ReplicatedLog log) {
+        this(wallClock, monotonicClock, log::status, log::broadcast);
     }
 
     /**
-     * @param status tells who votes and who is connected
-     * @param broadcast sends a datagram to all others
+     * @param status supplies the voters and connected members
+     * @param broadcast sends a datagram to all other managers
      */
     public ClusterClock(
-            InstantSource own, InstantSource steady, Supplier<LogStatus> status, Consumer<byte[]> broadcast) {
-        this.own = own;
-        this.steady = steady;
+            InstantSource wallClock,
+            InstantSource monotonicClock,
+            Supplier<LogStatus> status,
+            Consumer<byte[]> broadcast) {
+        this.wallClock = wallClock;
+        this.monotonicClock = monotonicClock;
         this.status = status;
         this.broadcast = broadcast;
     }
 
     /**
-     * Returns the time of this machine's clock, moved into the range that a majority's clocks leave open. Certificates
-     * go by this: of two clocks that differ nobody can say which is wrong, and one that was set back must not have the
-     * other manager issue certificates that have expired.
+     * Returns this host's time, clamped to the range that a majority of clocks supports. Certificates use this time:
+     * with two managers neither clock can be proved wrong, and one that was set back must not make the other manager
+     * issue expired certificates.
      */
     @Override
     public Instant instant() {
-        Instant now = own.instant();
-        Clocks clocks = clocks();
-        if (!clocks.areEnough()) {
+        Instant now = wallClock.instant();
+        ClockReadings readings = readClocks();
+        if (!readings.hasQuorum()) {
             return now;
         }
-        if (now.isBefore(clocks.reached())) {
-            return clocks.reached();
+        if (now.isBefore(readings.lowerBound())) {
+            return readings.lowerBound();
         }
-        return now.isAfter(clocks.begun()) ? clocks.begun() : now;
+        return now.isAfter(readings.upperBound()) ? readings.upperBound() : now;
     }
 
-    /** Returns the time by which commands are decided; nothing until the clocks of a majority have been heard of. */
-    public Optional<Instant> agreed() {
-        Clocks clocks = clocks();
-        return clocks.areEnough() ? Optional.of(clocks.reached()) : Optional.empty();
+    /** Returns the cluster time used to evaluate commands, or empty until a majority of clocks is known. */
+    public Optional<Instant> clusterTime() {
+        ClockReadings readings = readClocks();
+        return readings.hasQuorum() ? Optional.of(readings.lowerBound()) : Optional.empty();
     }
 
     /**
-     * Returns how far the clock of this machine is ahead of what the others agree on, less than zero if it is behind;
-     * nothing until enough is known. Of two that differ nobody can say which is wrong, so both are told to be.
+     * Returns how far this host's clock is ahead of the other managers' (negative if behind), or empty until a majority
+     * of clocks is known. If two managers disagree, both report skew.
      */
-    public Optional<Duration> ahead() {
-        Clocks clocks = clocks();
-        if (!clocks.areEnough()) {
+    public Optional<Duration> skew() {
+        ClockReadings readings = readClocks();
+        if (!readings.hasQuorum()) {
             return Optional.empty();
         }
-        Instant now = own.instant();
-        Duration first = Duration.between(clocks.reached(), now);
-        Duration second = Duration.between(clocks.begun(), now);
-        return Optional.of(first.abs().compareTo(second.abs()) < 0 ? second : first);
+        Instant now = wallClock.instant();
+        Duration fromLower = Duration.between(readings.lowerBound(), now);
+        Duration fromUpper = Duration.between(readings.upperBound(), now);
+        return Optional.of(fromLower.abs().compareTo(fromUpper.abs()) < 0 ? fromUpper : fromLower);
     }
 
     /**
-     * The times of the voters' clocks.
+     * The current times of the voters' clocks.
      *
-     * @param sorted the earliest first
+     * @param sorted the times in ascending order
      */
-    private record Clocks(List<Instant> sorted, int majority) {
-        boolean areEnough() {
+    private record ClockReadings(List<Instant> sorted, int majority) {
+        boolean hasQuorum() {
             return sorted.size() >= majority;
         }
 
         /** Returns the latest time that a majority has reached. */
-        Instant reached() {
+        Instant lowerBound() {
             return sorted.get(sorted.size() - majority);
         }
 
         /** Returns the earliest time that a majority has not passed. */
-        Instant begun() {
+        Instant upperBound() {
             return sorted.get(majority - 1);
         }
     }
 
-    private Clocks clocks() {
+    private ClockReadings readClocks() {
         LogStatus status = this.status.get();
-        List<Instant> clocks = new ArrayList<>();
-        Instant now = steady.instant();
+        List<Instant> readings = new ArrayList<>();
+        Instant now = monotonicClock.instant();
         for (String voter : status.voters()) {
-            Duration ahead = others.get(voter);
+            Duration offset = offsets.get(voter);
             if (voter.equals(status.self())) {
-                clocks.add(own.instant());
-            } else if (ahead != null) {
-                clocks.add(now.plus(ahead));
+                readings.add(wallClock.instant());
+            } else if (offset != null) {
+                readings.add(now.plus(offset));
             }
         }
-        clocks.sort(null);
-        return new Clocks(clocks, status.voters().size() / 2 + 1);
+        readings.sort(null);
+        return new ClockReadings(readings, status.voters().size() / 2 + 1);
     }
 
-    /** Tells the others the time of this machine's clock, and logs if that is wrong. */
-    public void tell() {
+    /** Broadcasts this host's time to the other managers and logs a warning if its clock is skewed. */
+    public void broadcastTime() {
         LogStatus status = this.status.get();
-        others.keySet().retainAll(status.voters());
+        offsets.keySet().retainAll(status.voters());
         if (status.connected().size() > 1) {
-            broadcast.accept(RecordCodec.write(new Told(own.instant(), clocks().areEnough() ? null : true)));
+            broadcast.accept(RecordCodec.write(
+                    new ClockMessage(wallClock.instant(), readClocks().hasQuorum() ? null : true)));
         }
-        Duration ahead = ahead().orElse(Duration.ZERO);
-        if (ahead.abs().compareTo(NEAR) <= 0) {
-            if (wrong >= SURE) {
+        Duration skew = skew().orElse(Duration.ZERO);
+        if (skew.abs().compareTo(MAX_SKEW) <= 0) {
+            if (skewedCount >= SKEW_WARNING_THRESHOLD) {
                 LOGGER.log(Level.INFO, "the clock of this machine agrees with those of the other managers again");
             }
-            wrong = 0;
-        } else if (++wrong == SURE) {
+            skewedCount = 0;
+        } else if (++skewedCount == SKEW_WARNING_THRESHOLD) {
             LOGGER.log(
                     Level.WARNING,
                     "the clock of this machine is {0} s {1} those of the other managers; set it by NTP",
-                    String.valueOf(ahead.abs().toSeconds()),
-                    ahead.isNegative() ? "behind" : "ahead of");
+                    String.valueOf(skew.abs().toSeconds()),
+                    skew.isNegative() ? "behind" : "ahead of");
         }
     }
 
     /**
-     * Takes a datagram if it is about the time. What cannot be read is dropped: the next one will come.
+     * Handles a datagram if it is a clock message. Malformed messages are dropped, since another follows shortly.
      *
-     * @return whether the datagram is about the time
+     * @return whether the datagram is a clock message
      */
-    public boolean told(String sender, byte[] datagram) {
-        for (int i = 0; i < BEGIN.length; i++) {
-            if (datagram.length <= i || datagram[i] != BEGIN[i]) {
+    public boolean receive(String sender, byte[] datagram) {
+        for (int i = 0; i < DATAGRAM_PREFIX.length; i++) {
+            if (datagram.length <= i || datagram[i] != DATAGRAM_PREFIX[i]) {
                 return false;
             }
         }
         try {
-            Told told = RecordCodec.read(datagram, Told.class);
-            Duration fresh = Duration.between(steady.instant(), told.clock());
-            others.merge(sender, fresh, ClusterClock::newer);
-            if (told.asks() != null) {
-                broadcast.accept(RecordCodec.write(new Told(own.instant(), null)));
+            ClockMessage message = RecordCodec.read(datagram, ClockMessage.class);
+            Duration measured = Duration.between(monotonicClock.instant(), message.clock());
+            offsets.merge(sender, measured, ClusterClock::mergeOffset);
+            if (message.asks() != null) {
+                broadcast.accept(RecordCodec.write(new ClockMessage(wallClock.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {
             LOGGER.log(Level.DEBUG, "{0} tells no time: {1}", sender, e.getMessage());
@@ -212,25 +213,25 @@ public final class ClusterClock implements InstantSource {
         return true;
     }
 
-    private static Duration newer(Duration before, Duration fresh) {
-        Duration behind = before.minus(fresh);
-        return behind.isNegative() || behind.compareTo(LATE) > 0 ? fresh : before;
+    private static Duration mergeOffset(Duration previous, Duration measured) {
+        Duration decrease = previous.minus(measured);
+        return decrease.isNegative() || decrease.compareTo(MAX_MESSAGE_DELAY) > 0 ? measured : previous;
     }
 
-    /** Takes over how long the cluster has run, as a command says that was applied. */
-    public synchronized void ran(Instant until) {
-        Duration ahead = Duration.between(steady.instant(), until);
-        if (running == null || running.compareTo(ahead) < 0) {
-            running = ahead;
+    /** Advances the cluster uptime to the value recorded in an applied command. */
+    public synchronized void advanceUptime(Instant uptime) {
+        Duration offset = Duration.between(monotonicClock.instant(), uptime);
+        if (uptimeOffset == null || uptimeOffset.compareTo(offset) < 0) {
+            uptimeOffset = offset;
         }
     }
 
     /**
-     * Returns how long the cluster has run by now, in whole milliseconds: what its newest command said and what has
-     * passed since. That is never more than did pass, whatever the clocks are set to.
+     * Returns the cluster uptime, truncated to milliseconds: the value in the latest command plus the time elapsed
+     * since. It never advances faster than real time, regardless of wall-clock changes.
      */
-    public synchronized Instant running() {
-        Instant now = steady.instant();
-        return (running == null ? now : now.plus(running)).truncatedTo(ChronoUnit.MILLIS);
+    public synchronized Instant uptime() {
+        Instant now = monotonicClock.instant();
+        return (uptimeOffset == null ? now : now.plus(uptimeOffset)).truncatedTo(ChronoUnit.MILLIS);
     }
 }

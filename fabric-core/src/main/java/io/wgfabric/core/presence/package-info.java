@@ -1,4 +1,4 @@
-/** The presence of nodes: heartbeats in the managers' memory, outside the log. */
+/** Node liveness tracking, based on heartbeats that managers keep in memory rather than in the Raft log. */
 @NullMarked
 package io.wgfabric.core.presence;
 

@@ -19,7 +19,7 @@ import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.presence.SteadyClock;
+import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.Levels;
@@ -91,7 +91,7 @@ public final class ReplicatedFabric implements Fabric {
 
     private ReplicatedFabric(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
-        this.clock = new ClusterClock(clock, new SteadyClock(clock), log);
+        this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
         this.supportedLevel = supportedLevel;
         notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -128,7 +128,7 @@ public final class ReplicatedFabric implements Fabric {
         log.onBroadcast(fabric::told);
         log.start(fabric.new Applier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
-                fabric::tellTime, 0, ClusterClock.TELL.toMillis(), TimeUnit.MILLISECONDS);
+                fabric::tellTime, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         return fabric;
     }
 
@@ -143,7 +143,7 @@ public final class ReplicatedFabric implements Fabric {
      */
     public Instant time() {
         Instant reached = state.time();
-        return clock.agreed().filter(reached::isBefore).orElse(reached);
+        return clock.clusterTime().filter(reached::isBefore).orElse(reached);
     }
 
     /** Sets the listener for the datagrams of other members that are not about the time. It must not block. */
@@ -152,14 +152,14 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     private void told(String sender, byte[] datagram) {
-        if (!clock.told(sender, datagram)) {
+        if (!clock.receive(sender, datagram)) {
             datagrams.accept(sender, datagram);
         }
     }
 
     private void tellTime() {
         try {
-            clock.tell();
+            clock.broadcastTime();
         } catch (RuntimeException e) {
             LOGGER.log(Level.DEBUG, "the time is told later", e);
         }
@@ -236,13 +236,13 @@ public final class ReplicatedFabric implements Fabric {
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
         boolean agreed = isAt(Levels.AGREED_TIME);
-        Instant time = agreed ? clock.agreed().orElse(Envelope.UNKNOWN) : clock.instant();
+        Instant time = agreed ? clock.clusterTime().orElse(Envelope.UNKNOWN) : clock.instant();
         return StateCodec.encode(new Envelope(
                 time.truncatedTo(ChronoUnit.MILLIS),
                 actor,
                 request,
                 command,
-                agreed ? clock.running() : null,
+                agreed ? clock.uptime() : null,
                 isAt(Levels.FAIR) ? log.status().self() : null));
     }
 
@@ -418,7 +418,7 @@ public final class ReplicatedFabric implements Fabric {
                         + cluster.level() + ", and it knows no level above " + supportedLevel
                         + "; install a newer version");
             }
-            clock.ran(newest.running());
+            clock.advanceUptime(newest.running());
             if (newest.revision().number() % CHECKPOINT == 0) {
                 checkpoint = newest;
             }

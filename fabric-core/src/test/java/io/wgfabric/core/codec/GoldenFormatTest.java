@@ -129,10 +129,10 @@ class GoldenFormatTest {
     @Test
     void clockDatagramMatchesGoldenFile() {
         for (Boolean requestsReply : new Boolean[] {null, true}) {
-            ClusterClock.Told value = new ClusterClock.Told(GoldenValues.TIME, requestsReply);
+            ClusterClock.ClockMessage value = new ClusterClock.ClockMessage(GoldenValues.TIME, requestsReply);
             String name = "datagram/clock-1" + (requestsReply == null ? "" : "-asks");
             byte[] encoded = RecordCodec.write(value);
-            assertEquals(value, RecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.Told.class));
+            assertEquals(value, RecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
             GoldenFiles.check(name, encoded);
         }
     }

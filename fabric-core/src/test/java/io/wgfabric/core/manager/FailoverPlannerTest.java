@@ -19,7 +19,7 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.InternalCommand;
@@ -52,7 +52,7 @@ class FailoverPlannerTest {
 
     private Instant now = Commands.START;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), () -> now);
-    private final Presence presence = new Presence(() -> now);
+    private final PresenceTracker presence = new PresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
     private int requests;
@@ -116,7 +116,7 @@ class FailoverPlannerTest {
                                         1,
                                         1))
                                 .toList());
-                presence.heard(
+                presence.recordHeartbeat(
                         node,
                         new Heartbeat(
                                 1,

@@ -12,7 +12,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.InternalCommand;
@@ -30,7 +30,7 @@ class KeyRotationSchedulerTest {
     private static final int BATCH_SIZE = 3;
 
     private final Commands commands = Commands.bootstrapped("10.0.0.0/24");
-    private final Presence presence = new Presence(() -> Commands.START);
+    private final PresenceTracker presence = new PresenceTracker(() -> Commands.START);
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach
@@ -41,7 +41,7 @@ class KeyRotationSchedulerTest {
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);
             commands.join(token, node).orThrow();
-            presence.heard(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+            presence.recordHeartbeat(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         }
         commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)))
                 .orThrow();
@@ -87,7 +87,7 @@ class KeyRotationSchedulerTest {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
-        presence.heard(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        presence.recordHeartbeat(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         commands.apply(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(NODES), "lost"))
                 .orThrow();
         assertEquals(List.of(), due(now));
@@ -97,7 +97,8 @@ class KeyRotationSchedulerTest {
     void skipsNodesWithoutTunnel() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
-        presence.heard(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
+        presence.recordHeartbeat(
+                NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
         assertEquals(List.of(), due(now));
     }
 

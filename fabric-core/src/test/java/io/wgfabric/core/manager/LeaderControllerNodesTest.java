@@ -23,7 +23,7 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.InternalCommand;
@@ -55,7 +55,7 @@ class LeaderControllerNodesTest {
     private boolean isLeader = true;
     private final InstantSource clock = () -> now;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), clock);
-    private final Presence presence = new Presence(clock);
+    private final PresenceTracker presence = new PresenceTracker(clock);
     private final LeaderController controller = new LeaderController(fabric, log(), presence, clock);
     private int requests;
 
@@ -108,7 +108,7 @@ class LeaderControllerNodesTest {
     }
 
     private void heartbeat() {
-        presence.heard(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        presence.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
     }
 
     private boolean isMember() {
@@ -177,13 +177,13 @@ class LeaderControllerNodesTest {
     void gossipedHeartbeatResetsGracePeriod() {
         joinEphemeral(null);
         advance(GRACE.minusSeconds(10));
-        Presence other = new Presence(clock);
-        other.heard(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-        other.tell((ReplicatedLog) Proxy.newProxyInstance(
+        PresenceTracker other = new PresenceTracker(clock);
+        other.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        other.gossip((ReplicatedLog) Proxy.newProxyInstance(
                 LeaderControllerNodesTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> {
-                    presence.told("other", (byte[]) arguments[0]);
+                    presence.onGossip("other", (byte[]) arguments[0]);
                     return null;
                 }));
         advance(GRACE.minusSeconds(1));
@@ -279,7 +279,7 @@ class LeaderControllerNodesTest {
         StateVersion version = fabric.view().stateVersion();
         for (NodeId node : nodes) {
             Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
-            presence.heard(
+            presence.recordHeartbeat(
                     node,
                     new Heartbeat(
                             version.epoch(),
@@ -319,7 +319,7 @@ class LeaderControllerNodesTest {
             advance(Duration.ofSeconds(1));
             elapsed = elapsed.plusSeconds(1);
         }
-        assertEquals(Presence.Status.OFFLINE, presence.status(silent));
+        assertEquals(PresenceTracker.Status.OFFLINE, presence.status(silent));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(), "its tunnels may carry packets all the same");
         advance(Duration.ofSeconds(2));
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());

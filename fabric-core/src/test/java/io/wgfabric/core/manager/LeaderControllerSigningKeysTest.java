@@ -10,7 +10,7 @@ import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.InternalCommand;
@@ -33,7 +33,7 @@ class LeaderControllerSigningKeysTest {
     private final InstantSource clock = () -> now;
     private final InProcessLog log = new InProcessLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
-    private final LeaderController controller = new LeaderController(fabric, log, new Presence(clock), clock);
+    private final LeaderController controller = new LeaderController(fabric, log, new PresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {

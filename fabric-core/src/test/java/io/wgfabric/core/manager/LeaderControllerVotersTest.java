@@ -11,7 +11,7 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.Commands;
 import java.lang.reflect.Proxy;
@@ -36,7 +36,7 @@ class LeaderControllerVotersTest {
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
-    private final LeaderController controller = new LeaderController(fabric, log(), new Presence(CLOCK), CLOCK);
+    private final LeaderController controller = new LeaderController(fabric, log(), new PresenceTracker(CLOCK), CLOCK);
     private int requests;
 
     /** Returns a stub leader log that reports the voters and records membership changes. */

@@ -21,44 +21,44 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests managers whose clocks differ, and what each of them takes for the time. */
+/** Tests how managers with skewed clocks compute the cluster time. */
 class ClusterClockTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    private final Map<String, Duration> ahead = new LinkedHashMap<>();
+    private final Map<String, Duration> skew = new LinkedHashMap<>();
     private final Map<String, ClusterClock> clocks = new LinkedHashMap<>();
     private Instant now = START;
 
-    private void managers(int number) {
+    private void createManagers(int count) {
         TreeSet<String> voters = new TreeSet<>();
-        for (int i = 1; i <= number; i++) {
+        for (int i = 1; i <= count; i++) {
             voters.add("m" + i);
         }
         for (String id : voters) {
-            ahead.put(id, Duration.ZERO);
+            skew.put(id, Duration.ZERO);
             LogStatus status = new LogStatus(id, LogStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
-            InProcessLog rest = new InProcessLog();
+            InProcessLog delegate = new InProcessLog();
             ReplicatedLog log = (ReplicatedLog) Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, method, arguments) -> {
                         if (method.getName().equals("broadcast")) {
-                            tell(id, (byte[]) arguments[0]);
+                            deliver(id, (byte[]) arguments[0]);
                             return null;
                         }
-                        return method.getName().equals("status") ? status : method.invoke(rest, arguments);
+                        return method.getName().equals("status") ? status : method.invoke(delegate, arguments);
                     });
-            clocks.put(id, new ClusterClock(() -> now.plus(ahead(id)), () -> now, log));
+            clocks.put(id, new ClusterClock(() -> now.plus(skew(id)), () -> now, log));
         }
     }
 
-    private Duration ahead(String id) {
-        return ahead.getOrDefault(id, Duration.ZERO);
+    private Duration skew(String id) {
+        return skew.getOrDefault(id, Duration.ZERO);
     }
 
-    private void tell(String from, byte[] datagram) {
-        clocks.forEach((id, clock) -> assertTrue(id.equals(from) || clock.told(from, datagram)));
+    private void deliver(String sender, byte[] datagram) {
+        clocks.forEach((id, clock) -> assertTrue(id.equals(sender) || clock.receive(sender, datagram)));
     }
 
-    private void tellAll() {
-        List.copyOf(clocks.values()).forEach(ClusterClock::tell);
+    private void broadcastAll() {
+        List.copyOf(clocks.values()).forEach(ClusterClock::broadcastTime);
     }
 
     private ClusterClock clock(String id) {
@@ -67,93 +67,96 @@ class ClusterClockTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"PT61S", "PT-61S", "PT48H", "PT-48H", "PT438000H", "PT-438000H"})
-    void threeGoByTheClocksOfTwo(Duration wrong) {
-        managers(3);
-        ahead.put("m3", wrong);
-        tellAll();
+    void majorityOutvotesSkewedClock(Duration offset) {
+        createManagers(3);
+        skew.put("m3", offset);
+        broadcastAll();
 
-        clocks.values().forEach(clock -> assertEquals(Optional.of(now), clock.agreed()));
-        assertEquals(Optional.of(wrong), clock("m3").ahead());
-        assertEquals(Optional.of(Duration.ZERO), clock("m1").ahead());
+        clocks.values().forEach(clock -> assertEquals(Optional.of(now), clock.clusterTime()));
+        assertEquals(Optional.of(offset), clock("m3").skew());
+        assertEquals(Optional.of(Duration.ZERO), clock("m1").skew());
 
-        ahead.put("m3", Duration.ZERO);
+        skew.put("m3", Duration.ZERO);
         now = now.plusSeconds(1);
-        tellAll();
-        clocks.values().forEach(clock -> assertEquals(Optional.of(Duration.ZERO), clock.ahead()));
+        broadcastAll();
+        clocks.values().forEach(clock -> assertEquals(Optional.of(Duration.ZERO), clock.skew()));
     }
 
     @Test
-    void ofTwoTheEarlierCounts_andBothSayThatTheyDiffer() {
-        managers(2);
-        ahead.put("m2", Duration.ofDays(2));
-        tellAll();
+    void twoManagersUseEarlierClockAndBothReportSkew() {
+        createManagers(2);
+        skew.put("m2", Duration.ofDays(2));
+        broadcastAll();
 
-        assertEquals(Optional.of(now), clock("m1").agreed());
-        assertEquals(Optional.of(now), clock("m2").agreed());
-        assertEquals(Optional.of(Duration.ofDays(-2)), clock("m1").ahead());
-        assertEquals(Optional.of(Duration.ofDays(2)), clock("m2").ahead());
+        assertEquals(Optional.of(now), clock("m1").clusterTime());
+        assertEquals(Optional.of(now), clock("m2").clusterTime());
+        assertEquals(Optional.of(Duration.ofDays(-2)), clock("m1").skew());
+        assertEquals(Optional.of(Duration.ofDays(2)), clock("m2").skew());
     }
 
-    /** Otherwise the manager with the right clock would issue itself a certificate that has expired for everybody. */
+    /**
+     * With two managers, each must use its own clock. Otherwise the correct one would issue itself an already expired
+     * certificate.
+     */
     @Test
-    void certificatesOfTwoGoByTheClockOfEach_andOfThreeByThoseOfAMajority() {
-        managers(2);
-        ahead.put("m2", Duration.ofDays(-8));
-        tellAll();
+    void certificateTimeIsClampedToMajorityRange() {
+        createManagers(2);
+        skew.put("m2", Duration.ofDays(-8));
+        broadcastAll();
         assertEquals(now, clock("m1").instant());
         assertEquals(now.minus(Duration.ofDays(8)), clock("m2").instant());
 
-        managers(3);
-        tellAll();
-        ahead.put("m2", Duration.ofDays(-8));
-        ahead.put("m3", Duration.ofSeconds(1));
-        tellAll();
+        createManagers(3);
+        broadcastAll();
+        skew.put("m2", Duration.ofDays(-8));
+        skew.put("m3", Duration.ofSeconds(1));
+        broadcastAll();
         clocks.values().forEach(clock -> assertEquals(now, clock.instant()));
     }
 
     @Test
-    void whoHasHeardOfNoMajorityAgreesOnNothing_andIsToldWhenItAsks() {
-        managers(3);
-        assertEquals(Optional.empty(), clock("m1").agreed());
+    void requestsClockReadingsUntilMajorityIsKnown() {
+        createManagers(3);
+        assertEquals(Optional.empty(), clock("m1").clusterTime());
         assertEquals(now, clock("m1").instant());
-        clock("m1").tell();
-        assertEquals(Optional.of(now), clock("m1").agreed());
+        clock("m1").broadcastTime();
+        assertEquals(Optional.of(now), clock("m1").clusterTime());
     }
 
     @Test
-    void oneAloneGoesByItsOwn() {
-        managers(1);
-        ahead.put("m1", Duration.ofDays(2));
-        assertEquals(Optional.of(now.plus(Duration.ofDays(2))), clock("m1").agreed());
-        assertEquals(Optional.of(Duration.ZERO), clock("m1").ahead());
+    void singleManagerUsesOwnClock() {
+        createManagers(1);
+        skew.put("m1", Duration.ofDays(2));
+        assertEquals(Optional.of(now.plus(Duration.ofDays(2))), clock("m1").clusterTime());
+        assertEquals(Optional.of(Duration.ZERO), clock("m1").skew());
     }
 
     @Test
-    void lateMessageSetsNoClockBack() {
-        managers(2);
-        tellAll();
-        ahead.put("m2", Duration.ofMillis(-300));
-        tellAll();
-        assertEquals(Optional.of(now), clock("m1").agreed());
+    void delayedMessageDoesNotMoveTimeBackward() {
+        createManagers(2);
+        broadcastAll();
+        skew.put("m2", Duration.ofMillis(-300));
+        broadcastAll();
+        assertEquals(Optional.of(now), clock("m1").clusterTime());
     }
 
     @Test
-    void runningTimeNeverPassesFasterThanTime() {
-        managers(1);
+    void uptimeNeverOutrunsRealTime() {
+        createManagers(1);
         ClusterClock clock = clock("m1");
-        clock.ran(START.plus(Duration.ofDays(99)));
+        clock.advanceUptime(START.plus(Duration.ofDays(99)));
         now = now.plusSeconds(7);
-        ahead.put("m1", Duration.ofDays(2));
-        clock.ran(START.plus(Duration.ofDays(99)).plusSeconds(3));
-        assertEquals(START.plus(Duration.ofDays(99)).plusSeconds(7), clock.running());
+        skew.put("m1", Duration.ofDays(2));
+        clock.advanceUptime(START.plus(Duration.ofDays(99)).plusSeconds(3));
+        assertEquals(START.plus(Duration.ofDays(99)).plusSeconds(7), clock.uptime());
     }
 
     @Test
-    void otherDatagramsAreLeftToOthers() {
-        managers(2);
-        assertFalse(clock("m1").told("m2", "[]".getBytes(StandardCharsets.UTF_8)));
-        assertFalse(clock("m1").told("m2", new byte[0]));
-        assertTrue(clock("m1").told("m2", "{\"clock\":7}".getBytes(StandardCharsets.UTF_8)));
-        assertEquals(Optional.empty(), clock("m1").agreed());
+    void ignoresNonClockDatagrams() {
+        createManagers(2);
+        assertFalse(clock("m1").receive("m2", "[]".getBytes(StandardCharsets.UTF_8)));
+        assertFalse(clock("m1").receive("m2", new byte[0]));
+        assertTrue(clock("m1").receive("m2", "{\"clock\":7}".getBytes(StandardCharsets.UTF_8)));
+        assertEquals(Optional.empty(), clock("m1").clusterTime());
     }
 }

@@ -13,8 +13,8 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.Drift;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.DriftDetector;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.InstantSource;
@@ -36,9 +36,9 @@ public record Core(
         DeviceAdmission devices,
         NetmapPublisher netmaps,
         RejectionAggregator refusals,
-        Presence presence,
+        PresenceTracker presence,
         Vantage vantage,
-        Drift drift,
+        DriftDetector drift,
         NodeId self,
         InstantSource clock) {
 
@@ -52,6 +52,6 @@ public record Core(
         FabricView view = fabric.view();
         netmaps.at(view, node, StateVersion.NONE)
                 .ifPresent(published ->
-                        drift.heard(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
+                        drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
     }
 }

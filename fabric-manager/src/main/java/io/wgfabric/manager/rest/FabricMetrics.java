@@ -87,7 +87,7 @@ final class FabricMetrics implements AutoCloseable {
                 .description("Times that a node's configuration was not the cluster's for long")
                 .register(registry);
         FunctionCounter.builder(
-                        "fabric.configuration.refusals", core, c -> c.drift().refused())
+                        "fabric.configuration.refusals", core, c -> c.drift().rejectedCount())
                 .description("Configurations that nodes did not believe, as they told this manager")
                 .register(registry);
         FunctionCounter.builder(
@@ -99,9 +99,9 @@ final class FabricMetrics implements AutoCloseable {
         gauge(
                 "fabric.clock.offset.seconds",
                 "How far the clock of this manager is ahead of the others'",
-                c -> c.fabric().clock().ahead().map(StatusRoutes::seconds).orElse(0.0));
+                c -> c.fabric().clock().skew().map(StatusRoutes::seconds).orElse(0.0));
         gauge("fabric.time.ahead.seconds", "How far the cluster's time is ahead of its managers' clocks", c -> {
-            Instant agreed = c.fabric().clock().agreed().orElse(null);
+            Instant agreed = c.fabric().clock().clusterTime().orElse(null);
             return StatusRoutes.seconds(StatusRoutes.ahead(c.fabric().view(), agreed));
         });
         gauge(

@@ -8,7 +8,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Bodies.NewPolicy;
 import io.wgfabric.core.wire.Bodies.OnOrOff;
 import io.wgfabric.core.wire.Replies.Mesh;
@@ -65,7 +65,7 @@ final class MeshRoutes {
         }
     }
 
-    private static Mesh mesh(FabricView view, Presence presence) {
+    private static Mesh mesh(FabricView view, PresenceTracker presence) {
         MeshSettings policy = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
         PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
         Duration every = policy.rotateEvery();

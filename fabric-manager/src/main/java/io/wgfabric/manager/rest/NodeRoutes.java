@@ -136,7 +136,8 @@ final class NodeRoutes {
             boolean believed = carrying == null
                     || (duty != null
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
-            core.presence().heard(node, member.actor().from(), believed ? heartbeat : heartbeat.withoutCarrying());
+            core.presence()
+                    .recordHeartbeat(node, member.actor().from(), believed ? heartbeat : heartbeat.withoutCarrying());
             core.vantage()
                     .twins()
                     .heard(

@@ -4,7 +4,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RemovedNode;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.NodeRow;
 import io.wgfabric.core.wire.NodeRow.Status;
 import java.time.Instant;
@@ -24,8 +24,8 @@ final class NodeRows {
         if (node.isDevice()) {
             return ofDevice(node, core, stale);
         }
-        Optional<Presence.Sighting> sighting = core.presence().last(node.id());
-        String drift = core.drift().of(node.id());
+        Optional<PresenceTracker.LastHeartbeat> sighting = core.presence().last(node.id());
+        String drift = core.drift().describe(node.id());
         return NodeRow.of(
                 node,
                 standing(node, core, sighting),
@@ -47,7 +47,7 @@ final class NodeRows {
     }
 
     private static NodeRow ofDevice(Node node, Core core, @Nullable Boolean stale) {
-        Optional<Presence.Visit> visit = core.presence().visit(node.id());
+        Optional<PresenceTracker.DeviceSession> visit = core.presence().deviceSession(node.id());
         Instant handshake = visit.map(seen -> seen.handshake().truncatedTo(ChronoUnit.SECONDS))
                 .orElse(null);
         NodeName gateway = Optional.ofNullable(node.routing().gateway())
@@ -60,7 +60,7 @@ final class NodeRows {
                 handshake == null ? node.status().since() : handshake,
                 live ? "it has a session with a gateway" : "it has no session with a gateway",
                 null);
-        NodeRow.DeviceState state = visit.map(Presence.Visit::report)
+        NodeRow.DeviceState state = visit.map(PresenceTracker.DeviceSession::report)
                 .map(report -> new NodeRow.DeviceState(
                         gateway,
                         node.expires(),
@@ -72,8 +72,8 @@ final class NodeRows {
                 node, node.isActive() ? status : standing(node, core, Optional.empty()), handshake, null, state, stale);
     }
 
-    private static Status standing(Node node, Core core, Optional<Presence.Sighting> sighting) {
-        Presence presence = core.presence();
+    private static Status standing(Node node, Core core, Optional<PresenceTracker.LastHeartbeat> sighting) {
+        PresenceTracker presence = core.presence();
         String status = status(node, presence);
         String by = node.status().by() == null ? null : name(node.status().by());
         if (!node.isActive()) {
@@ -90,7 +90,8 @@ final class NodeRows {
         Instant silentSince = presence.silentSince(node.id());
         return switch (presence.status(node.id())) {
             case ONLINE -> {
-                Instant since = sighting.map(Presence.Sighting::since).orElse(silentSince);
+                Instant since =
+                        sighting.map(PresenceTracker.LastHeartbeat::since).orElse(silentSince);
                 Optional<String> twice = core.vantage().twins().of(node.id());
                 if (twice.isPresent()) {
                     yield new Status(status, since, twice.get(), heardBy);
@@ -104,13 +105,16 @@ final class NodeRows {
                 sighting.isEmpty()
                         ? new Status(status, silentSince, "no heartbeat yet", null)
                         : new Status(
-                                status, silentSince.plus(Presence.SUSPECT_AFTER), silence(presence, node), heardBy);
+                                status,
+                                silentSince.plus(PresenceTracker.SUSPECT_AFTER),
+                                silence(presence, node),
+                                heardBy);
             case OFFLINE ->
-                new Status(status, silentSince.plus(Presence.OFFLINE_AFTER), silence(presence, node), heardBy);
+                new Status(status, silentSince.plus(PresenceTracker.OFFLINE_AFTER), silence(presence, node), heardBy);
         };
     }
 
-    private static String silence(Presence presence, Node node) {
+    private static String silence(PresenceTracker presence, Node node) {
         return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
     }
 
@@ -118,7 +122,7 @@ final class NodeRows {
         return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.id();
     }
 
-    static String status(Node node, Presence presence) {
+    static String status(Node node, PresenceTracker presence) {
         return switch (node.state()) {
             case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
             case PENDING -> PENDING;

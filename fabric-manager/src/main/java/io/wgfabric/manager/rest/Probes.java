@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Probes {
     /** The time for which a heartbeat has the stream probed: the next one may be lost. */
-    static final Duration LEASE = Presence.HEARTBEAT_AT_REST.multipliedBy(2).plus(Presence.HEARTBEAT);
+    static final Duration LEASE =
+            PresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(PresenceTracker.HEARTBEAT_INTERVAL);
 
-    private static final long PAUSE_NANOS = Presence.HEARTBEAT.toNanos();
+    private static final long PAUSE_NANOS = PresenceTracker.HEARTBEAT_INTERVAL.toNanos();
 
     private final Supplier<BooleanSupplier> stream;
 

@@ -4,7 +4,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Bodies.Retirement;
 import io.wgfabric.core.wire.SigningKeyRow;
 import java.util.Arrays;
@@ -70,7 +70,7 @@ final class SigningKeyRoutes {
     }
 
     private static SigningKeyRow rowOf(
-            SigningKeyType key, SigningKeyGenerations keys, FabricView view, Presence presence) {
+            SigningKeyType key, SigningKeyGenerations keys, FabricView view, PresenceTracker presence) {
         Integer behind = key == SigningKeyType.AUTHORITY ? behind(keys.used(), view, presence) : null;
         String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
         return new SigningKeyRow(key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), behind);
@@ -80,7 +80,7 @@ final class SigningKeyRoutes {
      * Counts the nodes that are not known to have a certificate of the authority that is used. The nodes say that
      * themselves; one that was not heard counts too.
      */
-    private static int behind(int used, FabricView view, Presence presence) {
+    private static int behind(int used, FabricView view, PresenceTracker presence) {
         return (int) view.nodes().stream()
                 .filter(node -> !node.isDevice()
                         && !presence.last(node.id())

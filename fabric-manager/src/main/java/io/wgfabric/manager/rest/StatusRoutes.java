@@ -210,7 +210,7 @@ final class StatusRoutes {
     /** Answers {@code POST /v1/time}. */
     void setTime(Exchange exchange) {
         RequestId request = Answers.requestId(exchange);
-        if (core.fabric().clock().agreed().isEmpty()) {
+        if (core.fabric().clock().clusterTime().isEmpty()) {
             throw new ProblemException(
                     503,
                     ProblemType.UNAVAILABLE,
@@ -290,8 +290,8 @@ final class StatusRoutes {
     }
 
     private static TimeRow time(FabricView view, ClusterClock clock) {
-        Instant agreed = clock.agreed().orElse(null);
-        Duration offset = clock.ahead().orElse(null);
+        Instant agreed = clock.clusterTime().orElse(null);
+        Duration offset = clock.skew().orElse(null);
         return new TimeRow(
                 view.time(), agreed, offset == null ? null : offset.toMillis(), trouble(view, agreed, offset));
     }
@@ -309,13 +309,13 @@ final class StatusRoutes {
     }
 
     private static @Nullable String trouble(FabricView view, @Nullable Instant agreed, @Nullable Duration offset) {
-        if (offset != null && offset.abs().compareTo(ClusterClock.NEAR) > 0) {
+        if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
             return "the clock of this manager is " + text(offset.abs())
                     + (offset.isNegative() ? " behind" : " ahead of")
                     + " the others'; set it by NTP";
         }
         Duration ahead = ahead(view, agreed);
-        return ahead.compareTo(ClusterClock.NEAR) <= 0
+        return ahead.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
                 : "the cluster's time is " + text(ahead)
                         + " ahead of its managers' clocks, so nothing expires; if they are right: fabric time set";

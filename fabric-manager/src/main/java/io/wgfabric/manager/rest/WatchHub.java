@@ -375,7 +375,7 @@ final class WatchHub implements AutoCloseable {
                     watcher.drop("the client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
                     watcher.ping(ping, PING.toNanos());
-                    watcher.probes().tend(nanos, ago -> core.presence().confirm(watcher.node(), ago));
+                    watcher.probes().tend(nanos, ago -> core.presence().confirmAlive(watcher.node(), ago));
                 }
             }
         } catch (RuntimeException e) {

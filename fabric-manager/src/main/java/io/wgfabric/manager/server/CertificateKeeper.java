@@ -39,7 +39,7 @@ final class CertificateKeeper {
      */
     private boolean isDue(X509Certificate shown) {
         return !CertificateRenewalPolicy.isValid(shown, clock.instant())
-                || clock.agreed()
+                || clock.clusterTime()
                         .filter(now -> !now.isBefore(CertificateRenewalPolicy.dueAt(shown)))
                         .isPresent();
     }

@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.manager.RejectionAggregator;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.wire.Heartbeat;
@@ -125,7 +125,7 @@ final class Duties implements AutoCloseable {
 
     void start() {
         ReplicatedFabric fabric = core.fabric();
-        Presence presence = core.presence();
+        PresenceTracker presence = core.presence();
         RejectionAggregator refusals = core.refusals();
         threads.execute(this::conduct);
         every(
@@ -143,7 +143,7 @@ final class Duties implements AutoCloseable {
                 this::rememberAuthority);
         every(LOOK_UP, this::lookUpSelf);
         if (!settings.tunnel()) {
-            every(Presence.HEARTBEAT, this::beat);
+            every(PresenceTracker.HEARTBEAT_INTERVAL, this::beat);
         }
     }
 
@@ -169,7 +169,7 @@ final class Duties implements AutoCloseable {
         long changedNanos = System.nanoTime();
         try (watching) {
             while (!threads.isShutdown()) {
-                run(conductor::tick, () -> core.presence().tell(fabric.log()));
+                run(conductor::tick, () -> core.presence().gossip(fabric.log()));
                 if (changes.drainPermits() > 0) {
                     changedNanos = System.nanoTime();
                 }
@@ -189,7 +189,7 @@ final class Duties implements AutoCloseable {
     private void beat() {
         StateVersion newest = core.fabric().view().stateVersion();
         core.presence()
-                .heard(
+                .recordHeartbeat(
                         core.self(),
                         new Heartbeat(
                                 newest.epoch(),
@@ -208,7 +208,7 @@ final class Duties implements AutoCloseable {
             if (node.isActive()) {
                 core.presence()
                         .last(node.id())
-                        .filter(seen -> core.presence().status(node.id()) == Presence.Status.ONLINE)
+                        .filter(seen -> core.presence().status(node.id()) == PresenceTracker.Status.ONLINE)
                         .ifPresent(seen -> core.compare(node.id(), seen.heartbeat(), false));
             }
         }

@@ -15,9 +15,9 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.Drift;
-import io.wgfabric.core.presence.Presence;
-import io.wgfabric.core.presence.SteadyClock;
+import io.wgfabric.core.presence.DriftDetector;
+import io.wgfabric.core.presence.MonotonicClock;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.manager.rest.Core;
 import io.wgfabric.manager.rest.OpenTrust;
@@ -167,8 +167,8 @@ public final class FabricServer implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, sealing::sealerOf, environment.certificateLife());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator refusals = new RejectionAggregator();
-        Presence presence = new Presence(new SteadyClock(environment.clock()));
-        fabric.onDatagram(presence::told);
+        PresenceTracker presence = new PresenceTracker(new MonotonicClock(environment.clock()));
+        fabric.onDatagram(presence::onGossip);
         Core core = new Core(
                 fabric,
                 keyring,
@@ -183,7 +183,7 @@ public final class FabricServer implements AutoCloseable {
                 refusals,
                 presence,
                 new Vantage(),
-                new Drift(),
+                new DriftDetector(),
                 node.identity().node(),
                 fabric.clock());
         FabricServer server = new FabricServer(core, settings, node);

@@ -64,7 +64,7 @@ final class Restoration {
     /** Returns whether the agreed time is known, or cannot be: managers of older levels tell no time. */
     private static boolean knowsTheTime(ReplicatedFabric fabric) {
         return fabric.view().cluster().orElseThrow().level() < Levels.AGREED_TIME
-                || fabric.clock().agreed().isPresent();
+                || fabric.clock().clusterTime().isPresent();
     }
 
     /** Waits until this manager has a vote. */

@@ -142,7 +142,7 @@ final class ManagerChecks {
                     ? MissingNode.getInstance()
                     : sight.status().path("time");
             Duration offset = Duration.ofMillis(time.path("offsetMillis").asLong(0));
-            if (offset.abs().compareTo(ClusterClock.NEAR) > 0) {
+            if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
                 found.add(failed(
                         "clock",
                         "the clock of " + sight.name() + " is " + text(offset.abs())
@@ -156,7 +156,7 @@ final class ManagerChecks {
                 cluster = ahead.compareTo(cluster) > 0 ? ahead : cluster;
             }
         }
-        if (cluster.compareTo(ClusterClock.NEAR) > 0) {
+        if (cluster.compareTo(ClusterClock.MAX_SKEW) > 0) {
             found.add(failed(
                     "time",
                     "the cluster's time is " + text(cluster) + " ahead of its managers' clocks, so nothing expires",

@@ -8,7 +8,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.core.wire.Version;
@@ -57,8 +57,8 @@ final class TestNodes implements AutoCloseable {
     TestNodes(Path root, Say say) {
         this.root = root;
         this.say = say;
-        var unused =
-                timer.scheduleWithFixedDelay(this::beat, 0, Presence.HEARTBEAT.toMillis() / 2, TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleWithFixedDelay(
+                this::beat, 0, PresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
     /** Joins a peer, and sends its heartbeats from then on. */

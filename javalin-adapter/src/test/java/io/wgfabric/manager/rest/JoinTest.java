@@ -20,7 +20,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import java.security.KeyPair;
@@ -106,7 +106,7 @@ class JoinTest {
         // The new node waits as long as its predecessor may live; others do not wait.
         manager.join("web-2");
         assertFalse(second.isDone());
-        manager.clock.advance(Presence.OFFLINE_AFTER);
+        manager.clock.advance(PresenceTracker.OFFLINE_AFTER);
         assertEquals(200, second.get(10, TimeUnit.SECONDS).status());
         assertEquals(
                 1,

@@ -37,8 +37,8 @@ import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.Drift;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.DriftDetector;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.Levels;
@@ -121,7 +121,7 @@ final class LoneManager implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator refusals = new RejectionAggregator();
-        Presence presence = new Presence(clock);
+        PresenceTracker presence = new PresenceTracker(clock);
         core = new Core(
                 fabric,
                 keyring,
@@ -136,7 +136,7 @@ final class LoneManager implements AutoCloseable {
                 refusals,
                 presence,
                 new Vantage(),
-                new Drift(),
+                new DriftDetector(),
                 self,
                 clock);
         KeyPair pair = KeyPairs.generateP256();

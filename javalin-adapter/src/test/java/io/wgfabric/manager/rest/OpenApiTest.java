@@ -87,13 +87,15 @@ class OpenApiTest {
         List<PairReport> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = Callers.newNode(manager);
-            manager.core.presence().heard(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+            manager.core
+                    .presence()
+                    .recordHeartbeat(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
             pairs.add(PairReport.direct(node, null)); // null, since a handshake's age would grow between two answers
             manager.token(Role.PEER, 1);
         }
         manager.core
                 .presence()
-                .heard(
+                .recordHeartbeat(
                         manager.core.self(),
                         new Heartbeat(
                                 1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs));

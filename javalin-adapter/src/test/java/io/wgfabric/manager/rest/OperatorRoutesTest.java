@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,7 +162,7 @@ class OperatorRoutesTest {
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
         assertTrue(row.path("lastSeen").isString());
-        manager.clock.advance(Presence.OFFLINE_AFTER);
+        manager.clock.advance(PresenceTracker.OFFLINE_AFTER);
         assertEquals("offline", get("/v1/nodes/peer").path("status").asString());
     }
 

@@ -20,7 +20,7 @@ class PolicyRoutesTest {
             LoneManager.Joined node = manager.join("web-1");
             manager.core
                     .presence()
-                    .heard(
+                    .recordHeartbeat(
                             node.id(),
                             "192.0.2.1",
                             new Heartbeat(

@@ -22,7 +22,7 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
 import java.io.BufferedReader;
@@ -372,9 +372,9 @@ class WatchTest {
             lines.netmap();
             await().until(rests);
 
-            manager.clock.advance(Presence.OFFLINE_AFTER);
+            manager.clock.advance(PresenceTracker.OFFLINE_AFTER);
             await().atMost(Duration.ofSeconds(30))
-                    .until(() -> manager.core.presence().status(peer.id()) == Presence.Status.ONLINE);
+                    .until(() -> manager.core.presence().status(peer.id()) == PresenceTracker.Status.ONLINE);
 
             manager.submit(new InternalCommand.OfferRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
             assertFalse(rests.call(), "a router may get a duty");

@@ -129,7 +129,8 @@ class WrongClockTest {
                     .orThrow();
             Instant until =
                     first.fabric().view().node(peer).orElseThrow().status().until();
-            await().atMost(PATIENCE).until(() -> third.fabric().clock().agreed().isPresent());
+            await().atMost(PATIENCE)
+                    .until(() -> third.fabric().clock().clusterTime().isPresent());
 
             for (Duration wrong : WRONG) {
                 clock.ahead = wrong;
@@ -141,9 +142,9 @@ class WrongClockTest {
                     assertRight(
                             server.fabric().freshView().toCompletableFuture().join(), peer, until);
                 }
-                Duration ahead = third.fabric().clock().ahead().orElseThrow();
+                Duration ahead = third.fabric().clock().skew().orElseThrow();
                 assertTrue(ahead.minus(wrong).abs().compareTo(Duration.ofSeconds(5)) < 0, "it knows: " + ahead);
-                assertTrue(first.fabric().clock().ahead().orElseThrow().abs().compareTo(Duration.ofSeconds(5)) < 0);
+                assertTrue(first.fabric().clock().skew().orElseThrow().abs().compareTo(Duration.ofSeconds(5)) < 0);
             }
             clock.ahead = Duration.ZERO;
             third.close();
@@ -194,7 +195,7 @@ class WrongClockTest {
 
             own.ahead = Duration.ofDays(2);
             keeper.look(only.fabric().view(), keyring);
-            clock.told("m2", RecordCodec.write(new ClusterClock.Told(Instant.now(), null)));
+            clock.receive("m2", RecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
             keeper.look(only.fabric().view(), keyring);
             assertEquals(begins, begins(store.folder()));
 

@@ -6,7 +6,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -105,7 +105,7 @@ final class LightAgent {
     void start(Runnable whenTold) {
         firstLine = whenTold;
         open();
-        long period = Presence.HEARTBEAT.toMillis();
+        long period = PresenceTracker.HEARTBEAT_INTERVAL.toMillis();
         long offset = ThreadLocalRandom.current().nextLong(period);
         tasks.add(timer.scheduleWithFixedDelay(this::beat, offset, period, TimeUnit.MILLISECONDS));
         tasks.add(timer.scheduleWithFixedDelay(this::guard, period, GUARD_MILLIS, TimeUnit.MILLISECONDS));

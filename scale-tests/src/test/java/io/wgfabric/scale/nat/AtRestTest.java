@@ -3,7 +3,7 @@ package io.wgfabric.scale.nat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.core.presence.Presence;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Flow;
@@ -74,7 +74,7 @@ final class AtRestTest extends LabTest {
             double before = heartbeats();
             assertFalse(
                     Await.holds(
-                            Presence.HEARTBEAT_AT_REST,
+                            PresenceTracker.IDLE_HEARTBEAT_INTERVAL,
                             () -> !named(fabric.managers(), status -> !status.equals("online"))
                                     .isEmpty()),
                     "a node is not online");
@@ -128,7 +128,7 @@ final class AtRestTest extends LabTest {
         gone.cut();
         Set<String> offline = new TreeSet<>();
         assertFalse(
-                Await.holds(Presence.HEARTBEAT_AT_REST, () -> {
+                Await.holds(PresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
                     offline.addAll(named(others, "offline"::equals));
                     return offline.stream().anyMatch(name -> !name.equals(gone.name()));
                 }),

@@ -75,12 +75,12 @@ final class WorldClock {
     void tick() {
         if (world.now() - toldAt >= TELL_MILLIS) {
             toldAt = world.now();
-            agreed.tell();
+            agreed.broadcastTime();
         }
     }
 
     void told(String from, Frame.Datagram datagram) {
-        agreed.told(from, datagram.bytes());
+        agreed.receive(from, datagram.bytes());
     }
 
     Envelope stamp(Actor actor, RequestId request, Command command) {
@@ -89,8 +89,8 @@ final class WorldClock {
         if (cluster == null || cluster.level() < Levels.AGREED_TIME) {
             return new Envelope(agreed.instant().truncatedTo(ChronoUnit.MILLIS), actor, request, command);
         }
-        agreed.ran(state.running());
-        Instant time = agreed.agreed().orElse(Envelope.UNKNOWN).truncatedTo(ChronoUnit.MILLIS);
-        return new Envelope(time, actor, request, command, agreed.running());
+        agreed.advanceUptime(state.running());
+        Instant time = agreed.clusterTime().orElse(Envelope.UNKNOWN).truncatedTo(ChronoUnit.MILLIS);
+        return new Envelope(time, actor, request, command, agreed.uptime());
     }
 }

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** A log whose datagrams go to a test. */
-record ForwardingLog(ReplicatedLog log, Consumer<byte[]> datagrams) implements ReplicatedLog {
+/** A log decorator that passes broadcast datagrams to a test instead of sending them. */
+record DatagramCapturingLog(ReplicatedLog log, Consumer<byte[]> datagrams) implements ReplicatedLog {
     @Override
     public void start(Replica replica) {
         log.start(replica);
