@@ -148,14 +148,14 @@ public final class DeviceAdmission {
                 token, device, view.sealingKeyState().generation());
         // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
         RequestId derivedRequestId = new RequestId("device:" + id);
-        return fabric.rehearse(actor, derivedRequestId, command)
+        return fabric.dryRun(actor, derivedRequestId, command)
                 .thenCompose(dryRun -> {
                     if (token != null && dryRun instanceof Outcome.Rejected rejected) {
                         rejections.record("join", rejected.rejection().reason(), actor.from());
                         throw new RejectedException(rejected.rejection());
                     }
                     requireExitNodes(exit, gateways(view).stream());
-                    return fabric.submitOrRecall(actor, derivedRequestId, latest -> command);
+                    return fabric.submitOnce(actor, derivedRequestId, latest -> command);
                 })
                 .thenApply(Outcome::orThrow)
                 .thenApply(accepted -> config(fabric.view(), id, key, exit));
@@ -173,7 +173,7 @@ public final class DeviceAdmission {
     private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
         Node device = view.node(id).orElseThrow(() -> invalid("this device was added and removed since"));
         if (!device.keys().main().equals(key)) {
-            throw ReplicatedFabric.reused();
+            throw ReplicatedFabric.requestIdReused();
         }
         Cluster cluster = view.cluster().orElseThrow();
         List<Prefix> allowedIps = exit
@@ -256,7 +256,7 @@ public final class DeviceAdmission {
             Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
         Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), RecordCodec.write(spec));
-        return fabric.submitOrRecall(actor, new RequestId("gateways:" + hash.hex()), view -> {
+        return fabric.submitOnce(actor, new RequestId("gateways:" + hash.hex()), view -> {
                     try {
                         return command.apply(view);
                     } catch (IllegalArgumentException e) {

@@ -180,7 +180,7 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /** Sets the authorizer that can veto subsequent changes. Denials are counted in {@link #rejections}. */
     public void setAuthorizer(Authorizer authorizer) {
-        fabric.ask(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
+        fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
                 rejections.record(
                         attempt.action(),

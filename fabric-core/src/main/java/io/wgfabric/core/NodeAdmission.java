@@ -190,7 +190,7 @@ public final class NodeAdmission {
         if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
             return commit(actor, requestId, command, tlsKey);
         }
-        return fabric.rehearse(actor, requestId, command).thenCompose(dryRun -> {
+        return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
             if (dryRun instanceof Outcome.Rejected rejected) {
                 rejections.record("join", rejected.rejection().reason(), actor.from());
                 throw new RejectedException(rejected.rejection());
@@ -205,7 +205,7 @@ public final class NodeAdmission {
         // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
         // is admitted.
         Bytes certificate = keyring.ca().issueEncoded(tlsKey, identity, clock.instant());
-        return fabric.submitWithOthers(actor, requestId, command)
+        return fabric.submitBatched(actor, requestId, command)
                 .thenApplyAsync(
                         outcome -> {
                             if (outcome instanceof Outcome.Rejected && command.token() != null) {

@@ -398,7 +398,7 @@ class EmbeddedFabricTest {
                 if (i == 4_500) {
                     assertEquals(
                             new Revision(4_500),
-                            replicated.comparable().orElseThrow().stateVersion().revision());
+                            replicated.digestView().orElseThrow().stateVersion().revision());
                 }
                 var unused = replicated
                         .submit(
@@ -410,7 +410,7 @@ class EmbeddedFabricTest {
             }
             assertEquals(
                     new Revision(5_000),
-                    replicated.comparable().orElseThrow().stateVersion().revision());
+                    replicated.digestView().orElseThrow().stateVersion().revision());
         }
     }
 }

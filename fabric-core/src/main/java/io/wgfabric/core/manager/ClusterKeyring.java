@@ -19,7 +19,7 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.SigningRules;
 import io.wgfabric.core.state.State;
@@ -248,6 +248,6 @@ public final class ClusterKeyring {
 
     /** Creates a backup of a state that only the sealing key can decrypt. */
     public byte[] backup(State state, Instant now) {
-        return Backup.seal(state, sealers.apply(Replay.of(state)), now);
+        return Backup.seal(state, sealers.apply(OfflineReplica.viewOf(state)), now);
     }
 }

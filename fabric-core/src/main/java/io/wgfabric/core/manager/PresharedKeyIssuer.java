@@ -46,7 +46,7 @@ public final class PresharedKeyIssuer {
      * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another secret.
      */
     public CompletionStage<PresharedKeyState> set(Actor actor, RequestId request, boolean enabled) {
-        return fabric.submitOrRecall(actor, request, view -> command(view, enabled))
+        return fabric.submitOnce(actor, request, view -> command(view, enabled))
                 .thenApply(outcome -> resultOf(outcome.orThrow(), enabled));
     }
 
@@ -56,7 +56,7 @@ public final class PresharedKeyIssuer {
                 return set.keys();
             }
         }
-        throw ReplicatedFabric.reused();
+        throw ReplicatedFabric.requestIdReused();
     }
 
     private static PresharedKeyState keys(FabricView view) {

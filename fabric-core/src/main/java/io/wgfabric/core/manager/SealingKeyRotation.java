@@ -41,7 +41,7 @@ public final class SealingKeyRotation {
      * original outcome.
      */
     public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
-        return fabric.submitOrRecall(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
+        return fabric.submitOnce(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
     }
 
     /**
@@ -58,7 +58,7 @@ public final class SealingKeyRotation {
                 }
             }
         }
-        throw ReplicatedFabric.reused();
+        throw ReplicatedFabric.requestIdReused();
     }
 
     private RotateSealingKey command(FabricView view) {

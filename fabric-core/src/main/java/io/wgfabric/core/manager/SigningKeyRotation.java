@@ -57,7 +57,7 @@ public final class SigningKeyRotation {
      * {@link io.wgfabric.api.RejectedException}. A retry with the same request ID does not generate another key.
      */
     public CompletionStage<SigningKeyGenerations> rotate(Actor actor, RequestId request, SigningKeyType key) {
-        return fabric.submitOrRecall(actor, request, view -> rotateCommand(view, key))
+        return fabric.submitOnce(actor, request, view -> rotateCommand(view, key))
                 .thenApply(outcome -> resultOf(outcome.orThrow(), key));
     }
 
@@ -69,7 +69,7 @@ public final class SigningKeyRotation {
                 return changed.keys();
             }
         }
-        throw ReplicatedFabric.reused();
+        throw ReplicatedFabric.requestIdReused();
     }
 
     private RotateSigningKey rotateCommand(FabricView view, SigningKeyType key) {

@@ -16,13 +16,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reads events out of the audit chain, which is replicated and numbered already; so no second history is stored. */
+/**
+ * Derives change events from the audit log. That log is already replicated and numbered, so no separate history is
+ * stored.
+ */
 final class ChangeFeed {
     private static final int MAX_ENTRIES = 1_000;
 
     private ChangeFeed() {}
 
-    /** Returns what follows a cursor; empty while this state has nothing newer. */
+    /** Returns the changes after a cursor, or empty if the state has none yet. */
     static Optional<ChangeBatch> after(State state, Cursor cursor) {
         FabricView view = new StateView(state);
         AuditChain chain = state.audit();
@@ -47,22 +50,22 @@ final class ChangeFeed {
         return switch (entry.action()) {
             case "create-token" -> Stream.of(new Event.TokenCreated(new TokenId(subject)));
             case "revoke-token" -> Stream.of(new Event.TokenRevoked(new TokenId(subject)));
-            case "join-node", "add-device" -> joined(new NodeId(subject), entry.actor());
-            case "set-gateways" -> imported(entry, view);
+            case "join-node", "add-device" -> joinEvents(new NodeId(subject), entry.actor());
+            case "set-gateways" -> importEvents(entry, view);
             case "remove-node" -> Stream.of(new Event.NodeLeft(new NodeId(subject)));
             default -> NodeId.isValid(subject) ? Stream.of(new Event.NodeChanged(new NodeId(subject))) : Stream.empty();
         };
     }
 
-    private static Stream<Event> joined(NodeId node, Actor by) {
+    private static Stream<Event> joinEvents(NodeId node, Actor actor) {
         Event joined = new Event.NodeJoined(node);
-        return by.kind() == Actor.Kind.TOKEN
-                ? Stream.of(new Event.TokenUsed(new TokenId(by.id()), node), joined)
+        return actor.kind() == Actor.Kind.TOKEN
+                ? Stream.of(new Event.TokenUsed(new TokenId(actor.id()), node), joined)
                 : Stream.of(joined);
     }
 
-    /** An import has one entry for all its devices, which are known by the time of their join. */
-    private static Stream<Event> imported(AuditEntry entry, FabricView view) {
+    /** An import has one audit entry for all its devices, so they are identified by their join time. */
+    private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))
                 .map(Node::id)

@@ -53,11 +53,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fabric on a {@link ReplicatedLog}: encodes commands, applies what the log commits to one immutable {@link State}, and tells
- * watchers. Thread-safe.
+ * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
+ * {@link State} and notifies watchers. Thread-safe.
  */
 public final class ReplicatedFabric implements Fabric {
-    /** The time that a command or a fresh read may take before its outcome is called unknown. */
+    /** The timeout for commands and linearizable reads, after which the outcome is unknown. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger LOGGER = System.getLogger(ReplicatedFabric.class.getName());
@@ -68,26 +68,28 @@ public final class ReplicatedFabric implements Fabric {
     private final List<Consumer<FabricView>> watchers = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService notifier;
     private final ThreadPoolExecutor workers;
-    private final Together together;
+    private final BatchingExecutor batchingExecutor;
 
-    /** The callers of {@link #changesAfter} that wait. */
-    private final Set<Runnable> feeds = ConcurrentHashMap.newKeySet();
+    /** The pending {@link #changesAfter} calls. */
+    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean notifying = new AtomicBoolean();
-    /** The number of nodes, tokens and remembered answers from which on a digest at each revision is too much work. */
-    private static final int MUCH = 5_000;
+    /**
+     * The combined number of nodes, tokens and stored outcomes from which a digest of every revision is too expensive.
+     */
+    private static final int LARGE_STATE_THRESHOLD = 5_000;
 
-    private static final int CHECKPOINT = 1_000;
+    private static final int CHECKPOINT_INTERVAL = 1_000;
 
-    /** The most tasks that wait for a worker; beyond them, callers do their work themselves and so slow down. */
-    private static final int MAX_WAITING = 10_000;
+    /** The capacity of the worker queue. When it is full, callers run their own tasks, which provides backpressure. */
+    private static final int MAX_QUEUED_TASKS = 10_000;
 
     private volatile State state = State.empty();
     private volatile @Nullable State checkpoint;
-    private volatile @Nullable Throwable halted;
-    private volatile @Nullable Authorizer rights;
+    private volatile @Nullable Throwable haltCause;
+    private volatile @Nullable Authorizer authorizer;
     private volatile boolean closed;
-    private volatile BiConsumer<String, byte[]> datagrams = (sender, datagram) -> {};
+    private volatile BiConsumer<String, byte[]> datagramListener = (sender, datagram) -> {};
 
     private ReplicatedFabric(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         this.log = log;
@@ -100,11 +102,11 @@ public final class ReplicatedFabric implements Fabric {
                 threads,
                 1,
                 TimeUnit.MINUTES,
-                new LinkedBlockingQueue<>(MAX_WAITING),
+                new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
                 task -> daemon(task, "fabric-work"),
                 (task, pool) -> task.run());
         workers.allowCoreThreadTimeOut(true);
-        together = new Together(workers);
+        batchingExecutor = new BatchingExecutor(workers);
     }
 
     private static Thread daemon(Runnable task, String name) {
@@ -113,51 +115,51 @@ public final class ReplicatedFabric implements Fabric {
         return thread;
     }
 
-    /** Starts the log and returns once what it has stored is applied. The fabric closes the log. */
+    /** Starts the log and returns once its stored entries are applied. Closing the fabric closes the log. */
     public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock) {
         return open(log, clock, Levels.NEWEST);
     }
 
     /**
-     * Opens the fabric as software would that knows no level above this one.
+     * Opens the fabric with support limited to the given feature level, as an older version would.
      *
-     * @throws io.wgfabric.core.log.LogException if what is stored has a higher level; the message says what to do
+     * @throws io.wgfabric.core.log.LogException if the stored state has a higher level; the message explains the fix
      */
     public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         ReplicatedFabric fabric = new ReplicatedFabric(log, clock, supportedLevel);
-        log.onBroadcast(fabric::told);
-        log.start(fabric.new Applier());
+        log.onBroadcast(fabric::dispatchDatagram);
+        log.start(fabric.new StateApplier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
-                fabric::tellTime, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                fabric::broadcastTime, 0, ClusterClock.BROADCAST_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         return fabric;
     }
 
-    /** Returns the clock of the time that the managers agree on. */
+    /** Returns the clock that provides the cluster time. */
     public ClusterClock clock() {
         return clock;
     }
 
     /**
-     * Returns the time by which a command would be decided now: what the managers agree on, and never less than the
-     * state's time.
+     * Returns the time at which a command would be evaluated now: the cluster time, but never earlier than the state's
+     * time.
      */
     public Instant time() {
-        Instant reached = state.time();
-        return clock.clusterTime().filter(reached::isBefore).orElse(reached);
+        Instant stateTime = state.time();
+        return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
     }
 
-    /** Sets the listener for the datagrams of other members that are not about the time. It must not block. */
+    /** Sets the listener for datagrams other than clock messages. It must not block. */
     public void onDatagram(BiConsumer<String, byte[]> listener) {
-        datagrams = listener;
+        datagramListener = listener;
     }
 
-    private void told(String sender, byte[] datagram) {
+    private void dispatchDatagram(String sender, byte[] datagram) {
         if (!clock.receive(sender, datagram)) {
-            datagrams.accept(sender, datagram);
+            datagramListener.accept(sender, datagram);
         }
     }
 
-    private void tellTime() {
+    private void broadcastTime() {
         try {
             clock.broadcastTime();
         } catch (RuntimeException e) {
@@ -169,9 +171,9 @@ public final class ReplicatedFabric implements Fabric {
         return log;
     }
 
-    /** Returns the reason why this replica stopped applying, or null while it goes on. */
-    public @Nullable Throwable halted() {
-        return halted;
+    /** Returns the error that halted this replica, or null while it is running. */
+    public @Nullable Throwable haltCause() {
+        return haltCause;
     }
 
     @Override
@@ -180,22 +182,22 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Submits a command that one of the {@link #workers} has prepared. It goes into the log with those that they have
-     * still to prepare, so commands that are submitted later by {@link #submit} may come before it.
+     * Submits a command from one of the {@link #workers}, batched with the commands that they are still preparing.
+     * Commands passed to {@link #submit} later may overtake it.
      */
-    public CompletionStage<Outcome> submitWithOthers(Actor actor, RequestId request, Command command) {
-        return submit(actor, request, command, together);
+    public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, batchingExecutor);
     }
 
-    private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appends) {
-        Authorizer asked = rights;
+    private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        Authorizer currentAuthorizer = authorizer;
         Authorizer.AuthorizationRequest attempt =
-                asked == null ? null : CommandRegistry.attempt(view(), actor, command);
-        if (asked == null || attempt == null) {
-            return propose(actor, request, command, appends);
+                currentAuthorizer == null ? null : CommandRegistry.attempt(view(), actor, command);
+        if (currentAuthorizer == null || attempt == null) {
+            return propose(actor, request, command, appendExecutor);
         }
         return CompletableFuture.completedFuture(attempt)
-                .thenCompose(asked::allow)
+                .thenCompose(currentAuthorizer::allow)
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
                     LOGGER.log(Level.WARNING, "the application's rights gave no answer", failure);
@@ -203,100 +205,100 @@ public final class ReplicatedFabric implements Fabric {
                             LogException.Outcome.NOT_APPLIED, "the application's rights gave no answer", failure);
                 })
                 .thenCompose(allowed -> allowed
-                        ? propose(actor, request, command, appends)
+                        ? propose(actor, request, command, appendExecutor)
                         : CompletableFuture.completedFuture(new Outcome.Rejected(
                                 state.revision(),
                                 new Rejection(Reason.NOT_ALLOWED, "the application does not allow this"))));
     }
 
-    /** Asks these rights from now on, before this process proposes a command. */
-    public void ask(Authorizer application) {
-        rights = application;
+    /** Sets the authorizer that this process consults before it proposes a command. */
+    public void setAuthorizer(Authorizer newAuthorizer) {
+        authorizer = newAuthorizer;
     }
 
-    /** Returns the threads for cryptography and encoding, which neither callers nor the log shall do; tasks must not block. */
+    /**
+     * Returns the executor for cryptography and encoding, which must stay off caller and log threads. Tasks must not
+     * block.
+     */
     public Executor workers() {
         return workers;
     }
 
-    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command, Executor appends) {
+    private CompletionStage<Outcome> propose(Actor actor, RequestId request, Command command, Executor appendExecutor) {
         byte[] bytes;
         try {
             bytes = encode(actor, request, command);
-            // A command that throws here would halt every replica once committed, so it never gets that far.
-            var unused = Replay.step(state, bytes);
+            // Dry-run the command: one that throws would halt every replica once committed.
+            var unused = OfflineReplica.applyCommand(state, bytes);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(new LogException(
                     LogException.Outcome.NOT_APPLIED, "this command cannot be decided: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
-                .thenComposeAsync(ready -> log.append(ready, TIMEOUT), appends)
+                .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
                 .thenApply(StateCodec::decodeOutcome);
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
-        boolean agreed = isAt(Levels.AGREED_TIME);
-        Instant time = agreed ? clock.clusterTime().orElse(Envelope.UNKNOWN) : clock.instant();
+        boolean useClusterTime = hasFeatureLevel(Levels.AGREED_TIME);
+        Instant time = useClusterTime ? clock.clusterTime().orElse(Envelope.UNKNOWN) : clock.instant();
         return StateCodec.encode(new Envelope(
                 time.truncatedTo(ChronoUnit.MILLIS),
                 actor,
                 request,
                 command,
-                agreed ? clock.uptime() : null,
-                isAt(Levels.FAIR) ? log.status().self() : null));
+                useClusterTime ? clock.uptime() : null,
+                hasFeatureLevel(Levels.FAIR) ? log.status().self() : null));
     }
 
     /**
-     * Returns the state by whose digest managers are compared: the newest, or the newest at a revision that is a
-     * multiple of {@value #CHECKPOINT} while there is too much in it to take a digest at each. All choose alike.
+     * Returns the view whose digest is compared across managers. This is the latest state or, if the state is large,
+     * the latest at a revision that is a multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose the same way.
      *
-     * @return nothing if there is much in it, and no such revision since this manager has started
+     * @return empty if the state is large and has not reached such a revision since this manager started
      */
-    public Optional<FabricView> comparable() {
-        State now = state;
-        boolean small = now.nodes().size()
-                        + now.tokens().size()
-                        + now.requests().answers().size()
-                < MUCH;
-        return Optional.ofNullable(small ? now : checkpoint).map(StateView::new);
+    public Optional<FabricView> digestView() {
+        State current = state;
+        boolean small = current.nodes().size()
+                        + current.tokens().size()
+                        + current.requests().answers().size()
+                < LARGE_STATE_THRESHOLD;
+        return Optional.ofNullable(small ? current : checkpoint).map(StateView::new);
     }
 
-    private boolean isAt(int level) {
+    private boolean hasFeatureLevel(int level) {
         Cluster cluster = state.cluster();
         return cluster != null && cluster.level() >= level;
     }
 
-    /**
-     * Returns what would be decided now, after all that was decided before; nothing is changed, and nothing goes into
-     * the log.
-     */
-    public CompletionStage<Outcome> rehearse(Actor actor, RequestId request, Command command) {
+    /** Evaluates a command against the up-to-date state without appending it to the log. */
+    public CompletionStage<Outcome> dryRun(Actor actor, RequestId request, Command command) {
         return log.barrier(TIMEOUT)
-                .thenApply(done ->
-                        Replay.step(state, encode(actor, request, command)).outcome());
+                .thenApply(ignored -> OfflineReplica.applyCommand(state, encode(actor, request, command))
+                        .outcome());
     }
 
     /**
-     * Submits a command that has something random in it, so that each time it is made it is another: the repeat of a
-     * request gets the first answer all the same, as with {@link #submit}. Whether that was to such a command, its
-     * events tell.
+     * Submits a command that contains random data and thus differs on every attempt. A retry still returns the original
+     * outcome, as with {@link #submit}; the caller must check its events to confirm that it came from the same kind of
+     * command.
      *
-     * @param command makes the command from the newest view, if the request was not answered already
+     * @param commandFactory builds the command from the latest view, unless the request already has an outcome
      */
-    public CompletionStage<Outcome> submitOrRecall(
-            Actor actor, RequestId request, Function<FabricView, Command> command) {
-        return answered(actor, request)
-                .thenCompose(known -> known.isPresent()
-                        ? CompletableFuture.completedFuture(known.get())
-                        : submit(actor, request, command.apply(view()))
+    public CompletionStage<Outcome> submitOnce(
+            Actor actor, RequestId request, Function<FabricView, Command> commandFactory) {
+        return findOutcome(actor, request)
+                .thenCompose(previous -> previous.isPresent()
+                        ? CompletableFuture.completedFuture(previous.get())
+                        : submit(actor, request, commandFactory.apply(view()))
                                 .thenCompose(outcome -> isReused(outcome)
-                                        // Two requests came at once, and the other one was decided first.
-                                        ? answered(actor, request).thenApply(first -> first.orElse(outcome))
+                                        // A concurrent request with the same ID committed first.
+                                        ? findOutcome(actor, request).thenApply(original -> original.orElse(outcome))
                                         : CompletableFuture.completedFuture(outcome)));
     }
 
-    /** Returns the refusal of a request whose id is known from a request of another kind. */
-    public static RejectedException reused() {
+    /** Returns the rejection for a request ID that was already used for a different kind of request. */
+    public static RejectedException requestIdReused() {
         return new RejectedException(
                 new Rejection(Reason.REQUEST_ID_REUSED, "this request id was used for another request; use a new one"));
     }
@@ -306,11 +308,11 @@ public final class ReplicatedFabric implements Fabric {
                 && rejected.rejection().reason() == Reason.REQUEST_ID_REUSED;
     }
 
-    private CompletionStage<Optional<Outcome>> answered(Actor actor, RequestId request) {
-        RequestTable.Asked asked = new RequestTable.Asked(actor.kind(), actor.id(), request);
+    private CompletionStage<Optional<Outcome>> findOutcome(Actor actor, RequestId request) {
+        RequestTable.Asked key = new RequestTable.Asked(actor.kind(), actor.id(), request);
         return log.barrier(TIMEOUT)
-                .thenApply(done ->
-                        Optional.ofNullable(state.requests().find(asked)).map(RequestTable.Answer::outcome));
+                .thenApply(ignored ->
+                        Optional.ofNullable(state.requests().find(key)).map(RequestTable.Answer::outcome));
     }
 
     @Override
@@ -320,26 +322,26 @@ public final class ReplicatedFabric implements Fabric {
 
     @Override
     public CompletionStage<FabricView> freshView() {
-        return log.barrier(TIMEOUT).thenApply(done -> view());
+        return log.barrier(TIMEOUT).thenApply(ignored -> view());
     }
 
-    /** Returns the whole state that {@link #freshView} shows, to be stored elsewhere. */
+    /** Returns the full state behind {@link #freshView}, for example for a backup. */
     public CompletionStage<State> freshState() {
-        return log.barrier(TIMEOUT).thenApply(done -> state);
+        return log.barrier(TIMEOUT).thenApply(ignored -> state);
     }
 
     @Override
     public CompletableFuture<ChangeBatch> changesAfter(Cursor cursor) {
         CompletableFuture<ChangeBatch> changes = new CompletableFuture<>();
-        Runnable look = () -> {
+        Runnable poll = () -> {
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
             if (closed) {
                 changes.completeExceptionally(new UnavailableException("this fabric is closed", false, null));
             }
         };
-        feeds.add(look);
-        var unused = changes.whenComplete((done, failure) -> feeds.remove(look));
-        workers.execute(look);
+        changeWaiters.add(poll);
+        var unused = changes.whenComplete((ignored, failure) -> changeWaiters.remove(poll));
+        workers.execute(poll);
         return changes;
     }
 
@@ -354,18 +356,18 @@ public final class ReplicatedFabric implements Fabric {
         log.close();
         notifier.shutdownNow();
         closed = true;
-        feeds.forEach(workers::execute);
+        changeWaiters.forEach(workers::execute);
         workers.shutdown();
     }
 
-    /** Tells the watchers of a change: one notification runs at a time, and shows whatever is newest when it runs. */
-    private void changed() {
-        if (!(watchers.isEmpty() && feeds.isEmpty())
+    /** Notifies watchers of a change. Notifications run one at a time and deliver the latest state. */
+    private void notifyWatchers() {
+        if (!(watchers.isEmpty() && changeWaiters.isEmpty())
                 && notifying.compareAndSet(false, true)
                 && !notifier.isShutdown()) {
             notifier.execute(() -> {
                 notifying.set(false);
-                feeds.forEach(workers::execute);
+                changeWaiters.forEach(workers::execute);
                 FabricView view = view();
                 for (Consumer<FabricView> watcher : watchers) {
                     try {
@@ -378,57 +380,57 @@ public final class ReplicatedFabric implements Fabric {
         }
     }
 
-    /** The log's side of the fabric; called by one thread at a time. */
-    private final class Applier implements Replica {
+    /** Applies committed log entries to the fabric's state. Called by one thread at a time. */
+    private final class StateApplier implements Replica {
         @Override
         public byte[] apply(long index, byte[] command) {
-            Machine.Result result = Replay.step(state, command);
-            take(result.state());
+            Machine.Result result = OfflineReplica.applyCommand(state, command);
+            install(result.state());
             return StateCodec.encode(result.outcome());
         }
 
         /**
-         * Names the true proposer in the command, so that a manager that was taken over can neither name another one in
-         * the audit chain nor halt all replicas.
+         * Validates a command and stamps it with the authenticated proposer, so that a compromised manager can neither
+         * impersonate another in the audit log nor halt all replicas.
          */
         @Override
         public byte[] onProposal(String member, byte[] command) {
             Envelope envelope = StateCodec.decodeEnvelope(command);
-            return !isAt(Levels.FAIR) || member.equals(envelope.manager())
+            return !hasFeatureLevel(Levels.FAIR) || member.equals(envelope.manager())
                     ? command
                     : StateCodec.encode(envelope.proposedBy(member));
         }
 
         @Override
         public Supplier<byte[]> snapshot() {
-            State now = state;
-            return () -> StateCodec.encode(now);
+            State current = state;
+            return () -> StateCodec.encode(current);
         }
 
         @Override
         public void restore(byte[] snapshot) {
-            take(StateCodec.decodeState(snapshot));
+            install(StateCodec.decodeState(snapshot));
         }
 
-        /** Takes over a state, or halts before the first command comes that this software may not know. */
-        private void take(State newest) {
-            Cluster cluster = newest.cluster();
+        /** Installs a new state. Halts if its feature level is unsupported, before an unknown command can arrive. */
+        private void install(State newState) {
+            Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {
                 throw new IllegalStateException("this manager's software is too old: the cluster is at level "
                         + cluster.level() + ", and it knows no level above " + supportedLevel
                         + "; install a newer version");
             }
-            clock.advanceUptime(newest.running());
-            if (newest.revision().number() % CHECKPOINT == 0) {
-                checkpoint = newest;
+            clock.advanceUptime(newState.running());
+            if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {
+                checkpoint = newState;
             }
-            state = newest;
-            changed();
+            state = newState;
+            notifyWatchers();
         }
 
         @Override
         public void onHalt(Throwable cause) {
-            halted = cause;
+            haltCause = cause;
             LOGGER.log(Level.ERROR, "this replica stopped: " + cause.getMessage(), cause);
         }
     }

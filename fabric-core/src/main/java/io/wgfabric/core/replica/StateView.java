@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A state as applications see it. */
+/** A read-only {@link FabricView} of one state. */
 public record StateView(State state) implements FabricView {
 
     @Override
@@ -106,16 +106,16 @@ public record StateView(State state) implements FabricView {
     @Override
     public List<RemovedNode> removedNodes() {
         return state.removed().nodes().oldestFirst().stream()
-                .filter(this::isShown)
+                .filter(this::isWithinRetention)
                 .toList();
     }
 
     @Override
     public Optional<RemovedNode> removedNode(NodeId id) {
-        return Optional.ofNullable(state.removed().nodes().find(id)).filter(this::isShown);
+        return Optional.ofNullable(state.removed().nodes().find(id)).filter(this::isWithinRetention);
     }
 
-    private boolean isShown(RemovedNode removed) {
+    private boolean isWithinRetention(RemovedNode removed) {
         return removed.removed().plus(Limits.TOMBSTONE_RETENTION).isAfter(state.time());
     }
 

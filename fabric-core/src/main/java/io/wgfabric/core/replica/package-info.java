@@ -1,4 +1,4 @@
-/** The state of a fabric as a replicated log makes it, and as applications see it. */
+/** The local replica of the cluster state, built from the replicated log and exposed to applications as views. */
 @NullMarked
 package io.wgfabric.core.replica;
 

@@ -19,7 +19,7 @@ import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.Commands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -83,8 +83,9 @@ record FuzzCorpus(
         String signed = new JoinTokenCodec(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
         var signer = ca.issueNetmapSigner(CLUSTER, 1, netmapPair.getPublic(), TIME);
         NetmapSigner netmaps = new NetmapSigner(netmapPair.getPrivate(), signer, ca.certificate());
-        Netmap netmap = Netmap.of(Replay.of(FuzzTargets.state())).orElseThrow();
-        Netmap later = Netmap.of(Replay.of(FuzzTargets.laterState())).orElseThrow();
+        Netmap netmap = Netmap.of(OfflineReplica.viewOf(FuzzTargets.state())).orElseThrow();
+        Netmap later =
+                Netmap.of(OfflineReplica.viewOf(FuzzTargets.laterState())).orElseThrow();
         NetmapDelta delta = NetmapDelta.between(DigestedNetmap.of(netmap), DigestedNetmap.of(later));
         return new FuzzCorpus(
                 ascii(signed),

@@ -46,7 +46,7 @@ import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.Commands;
 import io.wgfabric.core.state.Envelope;
 import io.wgfabric.core.state.GoldenState;
@@ -239,7 +239,7 @@ final class FuzzTargets {
                 new NetmapVerifier(FuzzCorpus.CLUSTER, () -> TrustBundle.of(ca), () -> FuzzCorpus.TIME);
         String base = new String(corpus.netmap().toArray(), StandardCharsets.UTF_8);
         VerifiedNetmap current = verifier.verify(SignedNetmap.of(base), 1);
-        Netmap next = Netmap.of(Replay.of(laterState())).orElseThrow();
+        Netmap next = Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow();
         return input -> {
             String line = new String(input, StandardCharsets.UTF_8);
             var unused = new SignedNetmap(base, List.of(line)).unverifiedVersion();
@@ -284,11 +284,11 @@ final class FuzzTargets {
                 1L,
                 List.of(NodeId.of(3)),
                 List.of(PairReport.direct(NodeId.of(3), 12L), PairReport.relayed(NodeId.of(4), NodeId.of(3))));
-        Netmap netmap = Netmap.of(Replay.of(state)).orElseThrow();
+        Netmap netmap = Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta = NetmapDelta.between(
                 DigestedNetmap.of(netmap),
-                DigestedNetmap.of(Netmap.of(Replay.of(laterState())).orElseThrow()));
+                DigestedNetmap.of(Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow()));
         for (Object value : List.of(request, response, heartbeat, netmap, delta)) {
             wire.add(Json.mapper().writeValueAsBytes(value));
         }
@@ -297,7 +297,8 @@ final class FuzzTargets {
 
     private boolean wire(byte[] input) {
         boolean accepted = false;
-        DigestedNetmap before = DigestedNetmap.of(Netmap.of(Replay.of(state)).orElseThrow());
+        DigestedNetmap before =
+                DigestedNetmap.of(Netmap.of(OfflineReplica.viewOf(state)).orElseThrow());
         for (Class<?> type :
                 List.of(JoinRequest.class, JoinAnswer.class, Heartbeat.class, Netmap.class, NetmapDelta.class)) {
             try {

@@ -160,7 +160,8 @@ class LevelTest {
             // The old software may rehearse the command on its own state, but must not apply it.
             assertThrows(CompletionException.class, () -> submit(fabric, "level", new InternalCommand.RaiseLevel(2)));
 
-            String why = String.valueOf(Objects.requireNonNull(fabric.halted()).getMessage());
+            String why =
+                    String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
             assertTrue(why.contains("software is too old") && why.contains("level 2"), why);
             assertEquals(1, fabric.view().cluster().orElseThrow().level());
         }
@@ -207,7 +208,8 @@ class LevelTest {
             assertInstanceOf(
                     CodecException.class,
                     Objects.requireNonNull(failed.getCause()).getCause());
-            String why = String.valueOf(Objects.requireNonNull(fabric.halted()).getMessage());
+            String why =
+                    String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
             assertTrue(why.contains("'fold-space/3'") && why.contains("too old"), why);
         }
     }

@@ -174,7 +174,7 @@ final class StatusRoutes {
      */
     private @Nullable Digest digest(FabricView view) {
         Digest known = newest;
-        FabricView compared = core.fabric().comparable().orElse(null);
+        FabricView compared = core.fabric().digestView().orElse(null);
         if (compared == null || (known != null && known.edition().equals(compared.stateVersion()))) {
             return known;
         }
@@ -270,13 +270,13 @@ final class StatusRoutes {
 
     /** Answers whether the process is up and its replica has not stopped. */
     void healthy(Exchange exchange) {
-        boolean ok = core.fabric().halted() == null && log().role() != LogStatus.Role.HALTED;
+        boolean ok = core.fabric().haltCause() == null && log().role() != LogStatus.Role.HALTED;
         probe(exchange, ok, "this replica has stopped; the log of this manager says why");
     }
 
     /** Answers whether this manager can do its work: its state is there and a leader is known. */
     void ready(Exchange exchange) {
-        boolean ok = core.fabric().halted() == null
+        boolean ok = core.fabric().haltCause() == null
                 && log().leader() != null
                 && core.fabric().view().node(core.self()).isPresent();
         probe(exchange, ok, "no leader is known, or the state is not restored yet");

@@ -384,7 +384,7 @@ final class WatchHub implements AutoCloseable {
     }
 
     private @Nullable String whyUnfit() {
-        if (core.fabric().halted() != null) {
+        if (core.fabric().haltCause() != null) {
             return "this manager has stopped; ask another";
         }
         long now = System.nanoTime();

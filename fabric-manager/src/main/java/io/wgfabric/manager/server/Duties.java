@@ -218,7 +218,7 @@ final class Duties implements AutoCloseable {
         if (over) {
             return;
         }
-        Throwable cause = core.fabric().halted();
+        Throwable cause = core.fabric().haltCause();
         if (cause != null) {
             over = true;
             LOGGER.log(Level.ERROR, "this manager stops, because its replica has stopped: " + cause.getMessage());

@@ -252,7 +252,7 @@ public final class FabricServer implements AutoCloseable {
     }
 
     private void stopHalted() {
-        halted = core.fabric().halted();
+        halted = core.fabric().haltCause();
         stopAside();
     }
 

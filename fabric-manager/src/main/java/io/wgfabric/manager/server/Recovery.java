@@ -11,7 +11,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.jgroups.StoppedLog;
@@ -102,7 +102,7 @@ public final class Recovery implements AutoCloseable {
             if (!folder.hasLog()) {
                 throw new IOException("the log of this manager is gone; recover on another, or restore a backup");
             }
-            Replay replay = new Replay();
+            OfflineReplica replay = new OfflineReplica();
             boolean voter;
             try (StoppedLog log = stopped(folder, identity)) {
                 log.replay(replay);

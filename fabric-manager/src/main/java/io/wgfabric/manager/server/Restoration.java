@@ -115,7 +115,7 @@ final class Restoration {
         Reminder reminder = new Reminder(System.nanoTime());
         long renewed = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            Throwable cause = fabric.halted();
+            Throwable cause = fabric.haltCause();
             if (cause != null || fabric.log().status().role() == LogStatus.Role.HALTED) {
                 throw new IOException(
                         "this replica has stopped: " + (cause == null ? "its log is closed" : cause.getMessage()),

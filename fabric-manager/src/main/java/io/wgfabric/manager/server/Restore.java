@@ -10,7 +10,7 @@ import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.State;
@@ -70,7 +70,7 @@ public final class Restore {
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
         Restore restore = new Restore(header, backup.open(new Sealer(key)), key);
-        ClusterKeyring.open(Replay.of(restore.state), restore.sealer);
+        ClusterKeyring.open(OfflineReplica.viewOf(restore.state), restore.sealer);
         return restore;
     }
 
@@ -89,7 +89,7 @@ public final class Restore {
     }
 
     public Contents contents() {
-        FabricView view = Replay.of(state);
+        FabricView view = OfflineReplica.viewOf(state);
         return new Contents(
                 header.cluster(),
                 header.epoch(),
@@ -118,7 +118,8 @@ public final class Restore {
         HalfMade halfMade = HalfMade.watch(folder);
         long epoch = header.epoch() + 1;
         try {
-            ClusterKeyring keyring = ClusterKeyring.open(Replay.of(state), sealer, environment.certificateLife());
+            ClusterKeyring keyring =
+                    ClusterKeyring.open(OfflineReplica.viewOf(state), sealer, environment.certificateLife());
             FirstManager manager = FirstManager.prepare(keyring, environment.clock());
             Path keyFile = folder.sealingKey(settings);
             SealingKeyFile key = SealingKeyFile.create(keyFile, sealingKey, environment.passphrase());

@@ -570,6 +570,6 @@ class WatchTest {
                     change(lazy.id(), number[0]++);
                     return watchers() == 0;
                 });
-        assertNull(manager.core.fabric().halted());
+        assertNull(manager.core.fabric().haltCause());
     }
 }

@@ -88,7 +88,7 @@ class HostileManagerTest {
                     .toCompletableFuture()
                     .join();
             assertEquals(other, newest(hostile).manager());
-            assertNull(leader.fabric().halted());
+            assertNull(leader.fabric().haltCause());
         }
     }
 }

@@ -19,7 +19,7 @@ import io.wgfabric.core.backup.BackupException;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.replica.Replay;
+import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.State;
 import java.io.IOException;
@@ -115,7 +115,7 @@ class RestoreTest {
         FabricServer restored = cluster.run("new");
 
         State state = backedUp();
-        assertEquals(then.digest(), Replay.of(state).digest());
+        assertEquals(then.digest(), OfflineReplica.viewOf(state).digest());
         assertEquals(then.revision().number() + 2, begins.number());
         assertContinues(state, view(restored));
         assertTrue(begins.isBefore(dead.revision()), "the revisions of the new epoch begin below the old ones");
@@ -136,7 +136,7 @@ class RestoreTest {
      * the restore.
      */
     private static void assertContinues(State backup, FabricView now) {
-        FabricView then = Replay.of(backup);
+        FabricView then = OfflineReplica.viewOf(backup);
         assertEquals(
                 then.nodes().stream().filter(node -> !node.isManager()).toList(),
                 now.nodes().stream().filter(node -> !node.isManager()).toList());

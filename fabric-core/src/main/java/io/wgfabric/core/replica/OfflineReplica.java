@@ -8,35 +8,35 @@ import io.wgfabric.core.state.Machine;
 import io.wgfabric.core.state.State;
 import java.util.function.Supplier;
 
-/** Makes a state from what is stored, to look at; it takes part in nothing. Used by one thread. */
-public final class Replay implements Replica {
+/** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */
+public final class OfflineReplica implements Replica {
     private State state = State.empty();
 
-    public static FabricView of(State state) {
+    public static FabricView viewOf(State state) {
         return new StateView(state);
     }
 
     public FabricView view() {
-        return of(state);
+        return viewOf(state);
     }
 
-    /** Applies a command of the log to a state. */
-    static Machine.Result step(State before, byte[] command) {
+    /** Decodes a log entry and applies it to a state. */
+    static Machine.Result applyCommand(State before, byte[] command) {
         Envelope envelope = StateCodec.decodeEnvelope(command);
         return Machine.apply(before, envelope, StateCodec.fingerprint(envelope));
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        Machine.Result result = step(state, command);
+        Machine.Result result = applyCommand(state, command);
         state = result.state();
         return StateCodec.encode(result.outcome());
     }
 
     @Override
     public Supplier<byte[]> snapshot() {
-        State now = state;
-        return () -> StateCodec.encode(now);
+        State current = state;
+        return () -> StateCodec.encode(current);
     }
 
     @Override

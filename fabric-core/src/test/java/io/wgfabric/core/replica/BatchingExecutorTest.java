@@ -9,15 +9,15 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-class TogetherTest {
+class BatchingExecutorTest {
     @Test
-    void tasksOfWorkThatWaitedTogetherRunAfterAllOfIt_andLaterWorkDoesNotDelayThem() {
+    void runsBatchAfterQueuedWorkButBeforeLaterWork() {
         Queue<Runnable> workers = new ArrayDeque<>();
-        Together together = new Together(workers::add);
-        List<String> done = new ArrayList<>();
+        BatchingExecutor executor = new BatchingExecutor(workers::add);
+        List<String> executed = new ArrayList<>();
         Consumer<String> join = name -> workers.add(() -> {
-            done.add("prepare " + name);
-            together.execute(() -> done.add("append " + name));
+            executed.add("prepare " + name);
+            executor.execute(() -> executed.add("append " + name));
         });
 
         join.accept("a");
@@ -28,6 +28,6 @@ class TogetherTest {
             workers.remove().run();
         }
 
-        assertEquals(List.of("prepare a", "prepare b", "append a", "append b", "prepare c", "append c"), done);
+        assertEquals(List.of("prepare a", "prepare b", "append a", "append b", "prepare c", "append c"), executed);
     }
 }
