@@ -25,7 +25,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.state.TenantRules;
+import io.wgfabric.core.state.TenantHandler;
 import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -220,7 +220,7 @@ final class DesiredNetworks {
 
     /** A peer of a tenant does not even answer the echo requests of another. */
     private static boolean isOfTenant(Member self) {
-        return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantRules.PREFIX));
+        return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantHandler.TAG_PREFIX));
     }
 
     private static List<Prefix> hubsAndManagers(Netmap netmap) {

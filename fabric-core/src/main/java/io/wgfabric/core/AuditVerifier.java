@@ -30,10 +30,10 @@ public final class AuditVerifier {
         if (previous != null && !previousHash.equals(previous.hash())) {
             return "entry " + entry.number() + " does not follow entry " + previous.number() + ": one was changed";
         }
-        if (entry.number() == 1 && !previousHash.equals(AuditChain.START)) {
+        if (entry.number() == 1 && !previousHash.equals(AuditChain.INITIAL_HASH)) {
             return "entry 1 does not begin the chain";
         }
-        if (!AuditChain.verifies(previousHash, entry)) {
+        if (!AuditChain.verify(previousHash, entry)) {
             return "entry " + entry.number() + " was changed: its hash is not that of what it says";
         }
         first = previous == null ? entry : first;

@@ -25,7 +25,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.DeviceRules;
+import io.wgfabric.core.state.DeviceHandler;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Devices.DeviceConfig;
 import io.wgfabric.core.wire.Devices.DeviceImport;
@@ -143,7 +143,7 @@ public final class DeviceAdmission {
                 Objects.requireNonNullElse(spec.routes(), List.of()),
                 Boolean.TRUE.equals(spec.sameSite()),
                 spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
-                seal(view, DeviceRules.secretOf(id), presharedKey));
+                seal(view, DeviceHandler.pskSecretName(id), presharedKey));
         Command command = new InternalCommand.AddDevice(
                 token, device, view.sealingKeyState().generation());
         // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
@@ -186,7 +186,7 @@ public final class DeviceAdmission {
                 device.addresses(),
                 cluster.dns().domain(),
                 Objects.requireNonNull(cluster.gateways()),
-                unseal(view, DeviceRules.secretOf(id)),
+                unseal(view, DeviceHandler.pskSecretName(id)),
                 allowedIps);
     }
 
@@ -227,7 +227,7 @@ public final class DeviceAdmission {
                     settings,
                     nodes.stream().map(Node::id).toList(),
                     view.sealingKeyState().generation(),
-                    seal(view, DeviceRules.SECRET, server.privateKey()),
+                    seal(view, DeviceHandler.GATEWAY_KEY_NAME, server.privateKey()),
                     server.pools().stream()
                             .filter(pool -> pools.stream().noneMatch(existing -> existing.contains(pool)))
                             .toList(),
@@ -249,7 +249,7 @@ public final class DeviceAdmission {
                 peer.routes(),
                 false,
                 null,
-                seal(view, DeviceRules.secretOf(id), peer.presharedKey()));
+                seal(view, DeviceHandler.pskSecretName(id), peer.presharedKey()));
     }
 
     private CompletionStage<GatewayList> updateGateways(
@@ -277,7 +277,7 @@ public final class DeviceAdmission {
                         view, spec, nodes, retainedKey == null ? publicKey(generatedKey) : retainedKey, List.of()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
-                retainedKey == null ? seal(view, DeviceRules.SECRET, generatedKey) : null,
+                retainedKey == null ? seal(view, DeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
                 List.of(),
                 List.of());
     }
@@ -331,12 +331,12 @@ public final class DeviceAdmission {
         return view.node(gateway)
                 .filter(node -> node.isActive() && node.isGateway())
                 .map(node -> new GatewayKeys(
-                        Objects.requireNonNull(unseal(view, DeviceRules.SECRET)),
+                        Objects.requireNonNull(unseal(view, DeviceHandler.GATEWAY_KEY_NAME)),
                         Objects.requireNonNull(gatewaySettings(view)).port(),
                         view.nodes().stream()
                                 .filter(Node::isDevice)
-                                .map(device ->
-                                        new DeviceKey(device.id(), unseal(view, DeviceRules.secretOf(device.id()))))
+                                .map(device -> new DeviceKey(
+                                        device.id(), unseal(view, DeviceHandler.pskSecretName(device.id()))))
                                 .toList()));
     }
 

@@ -20,8 +20,8 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
@@ -155,7 +155,7 @@ public final class EmbeddedFabric implements AutoCloseable {
             fabric.submit(
                             Actor.system("bootstrap"),
                             new RequestId("level:" + cluster),
-                            new InternalCommand.RaiseLevel(Levels.NEWEST))
+                            new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
                     .toCompletableFuture()
                     .join()
                     .orThrow();

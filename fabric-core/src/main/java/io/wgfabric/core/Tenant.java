@@ -8,7 +8,7 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.TenantRules;
+import io.wgfabric.core.state.TenantHandler;
 import io.wgfabric.core.wire.NewToken;
 import java.util.List;
 import java.util.UUID;
@@ -33,7 +33,7 @@ public final class Tenant {
         }
         this.fabric = fabric;
         this.tokens = tokens;
-        tag = TenantRules.PREFIX + name;
+        tag = TenantHandler.TAG_PREFIX + name;
     }
 
     /** Returns the tag on this tenant's tokens and nodes, {@code tenant:NAME}, for use in custom ACL rules. */
@@ -50,12 +50,12 @@ public final class Tenant {
     public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, NewToken spec) {
         if (!spec.role().equals(Role.PEER.text())
                 || (spec.tags() != null
-                        && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantRules.PREFIX)))) {
+                        && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantHandler.TAG_PREFIX)))) {
             throw new IllegalArgumentException(
                     "the token of a tenant is for peers, and gets that tenant's tag by itself");
         }
         return fabric.freshView()
-                .thenCompose(view -> TenantRules.has(view.cluster().orElseThrow(), tag)
+                .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)
                         ? CompletableFuture.completedFuture(null)
                         : create(actor))
                 .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag)));

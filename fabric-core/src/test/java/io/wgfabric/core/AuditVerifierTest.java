@@ -62,7 +62,7 @@ class AuditVerifierTest {
 
     @Test
     void acceptsIntactChain() {
-        assertNull(firstError(AuditChain.START, entries));
+        assertNull(firstError(AuditChain.INITIAL_HASH, entries));
         assertTrue(entries.size() >= 4);
     }
 
@@ -89,7 +89,7 @@ class AuditVerifierTest {
         List<AuditEntry> altered = new ArrayList<>(entries);
         altered.set(1, changed);
 
-        String error = nonNull(firstError(AuditChain.START, altered));
+        String error = nonNull(firstError(AuditChain.INITIAL_HASH, altered));
         assertTrue(error.startsWith("entry 2 was changed"), error);
     }
 
@@ -98,15 +98,15 @@ class AuditVerifierTest {
         List<AuditEntry> gap = new ArrayList<>(entries);
         gap.remove(2);
 
-        assertEquals("entry 4 follows entry 2: there is a gap", firstError(AuditChain.START, gap));
+        assertEquals("entry 4 follows entry 2: there is a gap", firstError(AuditChain.INITIAL_HASH, gap));
     }
 
     @Test
     void rejectsEntryWithWrongPreviousHash() {
         AuditVerifier verifier = new AuditVerifier();
 
-        assertNull(verifier.check(AuditChain.START, entries.get(0)));
-        String error = nonNull(verifier.check(AuditChain.START, entries.get(1)));
+        assertNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(0)));
+        String error = nonNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(1)));
         assertTrue(error.startsWith("entry 2 does not follow entry 1"), error);
     }
 

@@ -9,8 +9,8 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.state.Levels;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FeatureLevels;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -74,7 +74,7 @@ public final class Backup {
      *
      * @throws BackupException if the state is too large or has no cluster
      */
-    public static byte[] seal(State state, Sealer sealer, Instant now) {
+    public static byte[] seal(FabricState state, Sealer sealer, Instant now) {
         Cluster cluster = state.cluster();
         if (cluster == null) {
             throw new BackupException("there is no cluster yet");
@@ -150,15 +150,15 @@ public final class Backup {
      *
      * @throws BackupException if any check fails
      */
-    public State open(Sealer sealer) {
+    public FabricState open(Sealer sealer) {
         if (!sealer.fingerprint().equals(header.sealedUnder())) {
             throw new BackupException("this is not the sealing key of the backup: it needs the key "
                     + header.sealedUnder() + " of cluster " + header.cluster() + ", this one is "
                     + sealer.fingerprint());
         }
-        if (header.level() > Levels.NEWEST) {
+        if (header.level() > FeatureLevels.LATEST) {
             throw new BackupException("the cluster is of level " + header.level() + " and this program knows level "
-                    + Levels.NEWEST + ": use a newer one");
+                    + FeatureLevels.LATEST + ": use a newer one");
         }
         byte[] snapshot;
         try {
@@ -166,7 +166,7 @@ public final class Backup {
         } catch (CryptoException e) {
             throw new BackupException("the backup was altered or damaged: it does not open under its key", e);
         }
-        State state;
+        FabricState state;
         try {
             state = StateCodec.decodeState(snapshot);
         } catch (CodecException e) {
@@ -176,7 +176,7 @@ public final class Backup {
         return state;
     }
 
-    private void verify(State state, byte[] snapshot) {
+    private void verify(FabricState state, byte[] snapshot) {
         if (!Bytes.sha256(snapshot).equals(header.digest())
                 || !StateCodec.digest(state).equals(header.digest())) {
             throw new BackupException("the state in the backup has not the digest that the backup names");
@@ -190,7 +190,7 @@ public final class Backup {
         if (!matchesHeader) {
             throw new BackupException("the state in the backup is another than the backup names");
         }
-        if (!state.audit().isWhole() || !state.routine().isWhole()) {
+        if (!state.audit().isIntact() || !state.routineAudit().isIntact()) {
             throw new BackupException("the audit chain in the backup is broken");
         }
     }

@@ -4,8 +4,8 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FabricState;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -26,13 +26,13 @@ public final class StateCodec {
         return DECODE_COUNT.sum();
     }
 
-    public static byte[] encode(Envelope envelope) {
+    public static byte[] encode(CommandEnvelope envelope) {
         return Json.mapper().writeValueAsBytes(envelope);
     }
 
     /** @throws CodecException if this version cannot decode the envelope, in which case the replica must halt */
-    public static Envelope decodeEnvelope(byte[] bytes) {
-        return decode(bytes, Envelope.class, envelope -> envelope);
+    public static CommandEnvelope decodeEnvelope(byte[] bytes) {
+        return decode(bytes, CommandEnvelope.class, envelope -> envelope);
     }
 
     public static byte[] encode(Outcome outcome) {
@@ -44,17 +44,17 @@ public final class StateCodec {
         return decode(bytes, Outcome.class, outcome -> outcome);
     }
 
-    public static byte[] encode(State state) {
+    public static byte[] encode(FabricState state) {
         return Json.mapper().writeValueAsBytes(StateSnapshot.of(state));
     }
 
     /** @throws CodecException if the bytes are not a valid snapshot */
-    public static State decodeState(byte[] bytes) {
+    public static FabricState decodeState(byte[] bytes) {
         return decode(bytes, StateSnapshot.class, StateSnapshot::toState);
     }
 
     /** Returns the SHA-256 of the encoded state. */
-    public static Bytes digest(State state) {
+    public static Bytes digest(FabricState state) {
         return Bytes.sha256(encode(state));
     }
 
@@ -62,7 +62,7 @@ public final class StateCodec {
      * Returns a hash of the actor and command, which distinguishes a retry from a different command with the same
      * request ID.
      */
-    public static Bytes fingerprint(Envelope envelope) {
+    public static Bytes fingerprint(CommandEnvelope envelope) {
         Actor actor = envelope.actor();
         return Bytes.sha256(
                 (actor.kind().name() + ' ' + actor.id() + '\n').getBytes(StandardCharsets.UTF_8),

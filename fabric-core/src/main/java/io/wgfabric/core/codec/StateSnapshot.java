@@ -16,12 +16,12 @@ import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.state.AddressBook;
+import io.wgfabric.core.state.AddressAllocator;
 import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.IdempotencyTable;
 import io.wgfabric.core.state.NodeTable;
-import io.wgfabric.core.state.RemovedNodes;
-import io.wgfabric.core.state.RequestTable;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.TombstoneTable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +63,7 @@ record StateSnapshot(
         @Nullable AuditLogSnapshot routine) {
     private static final int VERSION = 1;
 
-    record CompletedRequest(RequestTable.Asked asked, Bytes fingerprint, Outcome outcome, Instant time) {}
+    record CompletedRequest(IdempotencyTable.RequestKey asked, Bytes fingerprint, Outcome outcome, Instant time) {}
 
     record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
         static @Nullable AuditLogSnapshot of(AuditChain chain) {
@@ -71,7 +71,7 @@ record StateSnapshot(
                     ? null
                     : new AuditLogSnapshot(
                             chain.count(),
-                            chain.last(),
+                            chain.lastHash(),
                             List.copyOf(chain.entries().values()));
         }
 
@@ -96,8 +96,8 @@ record StateSnapshot(
         }
     }
 
-    static StateSnapshot of(State state) {
-        RequestTable table = state.requests();
+    static StateSnapshot of(FabricState state) {
+        IdempotencyTable table = state.requests();
         return new StateSnapshot(
                 VERSION,
                 state.revision(),
@@ -111,7 +111,7 @@ record StateSnapshot(
                 List.copyOf(state.operators().values()),
                 List.copyOf(state.nodes().values()),
                 List.copyOf(state.tokens().values()),
-                state.addresses().resting().entrySet().stream()
+                state.addresses().holds().entrySet().stream()
                         .map(cooldown -> new CooldownAddress(
                                 cooldown.getKey(),
                                 cooldown.getValue().until(),
@@ -124,7 +124,7 @@ record StateSnapshot(
                         .map(key -> toCompletedRequest(table, key))
                         .toList(),
                 state.audit().count(),
-                state.audit().last(),
+                state.audit().lastHash(),
                 List.copyOf(state.audit().entries().values()),
                 state.removed().managers().entrySet().stream()
                         .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
@@ -133,19 +133,19 @@ record StateSnapshot(
                         ? null
                         : state.removed().nodes().oldestFirst(),
                 state.keyring().signing().isEmpty() ? null : state.keyring().signing(),
-                table.running(),
-                AuditLogSnapshot.of(state.routine()));
+                table.uptime(),
+                AuditLogSnapshot.of(state.routineAudit()));
     }
 
-    private static CompletedRequest toCompletedRequest(RequestTable table, RequestTable.Asked key) {
-        RequestTable.Answer entry = table.answers().get(key);
+    private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
+        IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
         if (entry == null) {
             throw new IllegalStateException("the request table lost " + key);
         }
         return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }
 
-    State toState() {
+    FabricState toState() {
 
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : nodes) {
@@ -154,21 +154,21 @@ record StateSnapshot(
                 leases = leases.plus(address, node.id());
             }
         }
-        return new State(
+        return new FabricState(
                 revision,
                 time,
                 cluster,
-                new State.Keyring(
+                new FabricState.Keyring(
                         TreePMap.from(secrets),
                         TreePMap.from(publicKeys),
                         sealing == null ? SealingKeyState.INITIAL : sealing,
                         TreePMap.from(signing == null ? Map.of() : signing)),
                 operators.stream().collect(TreePMap.toTreePMap(Operator::id, operator -> operator)),
                 NodeTable.of(nodes),
-                new State.Removed(
+                new FabricState.RemovalHistory(
                         removedManagers.stream()
                                 .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
-                        RemovedNodes.of(removedNodes == null ? List.of() : removedNodes)),
+                        TombstoneTable.of(removedNodes == null ? List.of() : removedNodes)),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
                 addressBook(leases),
                 requestTable(),
@@ -176,26 +176,26 @@ record StateSnapshot(
                 routine == null ? AuditChain.empty() : routine.toChain());
     }
 
-    private AddressBook addressBook(TreePMap<Address, NodeId> leases) {
-        return AddressBook.restored(
+    private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {
+        return AddressAllocator.restore(
                 cluster == null ? List.of() : cluster.pools(),
                 leases,
                 resting.stream()
                         .collect(TreePMap.toTreePMap(
                                 CooldownAddress::address,
-                                cooldown -> new AddressBook.Pause(cooldown.until(), cooldown.token()))),
+                                cooldown -> new AddressAllocator.AddressHold(cooldown.until(), cooldown.token()))),
                 reserved.stream().collect(TreePMap.toTreePMap(ReservedAddress::address, ReservedAddress::name)));
     }
 
-    private RequestTable requestTable() {
-        TreePMap<RequestTable.Asked, RequestTable.Answer> entries = TreePMap.empty();
-        TreePMap<Long, RequestTable.Asked> order = TreePMap.empty();
+    private IdempotencyTable requestTable() {
+        TreePMap<IdempotencyTable.RequestKey, IdempotencyTable.StoredOutcome> entries = TreePMap.empty();
+        TreePMap<Long, IdempotencyTable.RequestKey> order = TreePMap.empty();
         for (CompletedRequest completed : requests) {
             entries = entries.plus(
                     completed.asked(),
-                    new RequestTable.Answer(completed.fingerprint(), completed.outcome(), completed.time()));
+                    new IdempotencyTable.StoredOutcome(completed.fingerprint(), completed.outcome(), completed.time()));
             order = order.plus(completed.outcome().revision().number(), completed.asked());
         }
-        return new RequestTable(entries, order, running);
+        return new IdempotencyTable(entries, order, running);
     }
 }

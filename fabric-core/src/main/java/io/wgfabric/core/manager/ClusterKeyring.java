@@ -20,9 +20,9 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
-import io.wgfabric.core.state.SigningRules;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.SigningKeyHandler;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.KeyPair;
@@ -45,9 +45,9 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class ClusterKeyring {
-    private static final String CA_KEY = SigningRules.nameOf(SigningKeyType.AUTHORITY, 1);
-    private static final String TOKEN_KEY = SigningRules.nameOf(SigningKeyType.TOKEN, 1);
-    private static final String NETMAP_KEY = SigningRules.nameOf(SigningKeyType.CONFIG, 1);
+    private static final String CA_KEY = SigningKeyHandler.keyName(SigningKeyType.AUTHORITY, 1);
+    private static final String TOKEN_KEY = SigningKeyHandler.keyName(SigningKeyType.TOKEN, 1);
+    private static final String NETMAP_KEY = SigningKeyHandler.keyName(SigningKeyType.CONFIG, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
     /** The decrypted signing keys at one point in time. */
@@ -150,14 +150,14 @@ public final class ClusterKeyring {
         SigningKeyGenerations netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
         List<PublicKey> verifyingKeys = new ArrayList<>();
         for (int generation = tokenKeys.newest(); generation >= tokenKeys.oldest(); generation--) {
-            String name = SigningRules.nameOf(SigningKeyType.TOKEN, generation);
+            String name = SigningKeyHandler.keyName(SigningKeyType.TOKEN, generation);
             verifyingKeys.add(
                     KeyPairs.decodePublic("Ed25519", publicKey(view, name).toArray()));
         }
-        String tokenKey = SigningRules.nameOf(SigningKeyType.TOKEN, tokenKeys.used());
-        String netmapKey = SigningRules.nameOf(SigningKeyType.CONFIG, netmapKeys.used());
-        String caKey =
-                SigningRules.nameOf(SigningKeyType.AUTHORITY, trust.caKeys().used());
+        String tokenKey = SigningKeyHandler.keyName(SigningKeyType.TOKEN, tokenKeys.used());
+        String netmapKey = SigningKeyHandler.keyName(SigningKeyType.CONFIG, netmapKeys.used());
+        String caKey = SigningKeyHandler.keyName(
+                SigningKeyType.AUTHORITY, trust.caKeys().used());
         return new UnsealedKeys(
                 tokenKeys,
                 netmapKeys,
@@ -247,7 +247,7 @@ public final class ClusterKeyring {
     }
 
     /** Creates a backup of a state that only the sealing key can decrypt. */
-    public byte[] backup(State state, Instant now) {
+    public byte[] backup(FabricState state, Instant now) {
         return Backup.seal(state, sealers.apply(OfflineReplica.viewOf(state)), now);
     }
 }

@@ -7,8 +7,8 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
 import java.time.Duration;
@@ -126,7 +126,7 @@ public final class FailoverPlanner {
 
     private List<Command> planHubBypasses() {
         boolean bypassEnabled = view.cluster()
-                .filter(cluster -> cluster.level() >= Levels.TENANTS
+                .filter(cluster -> cluster.level() >= FeatureLevels.TENANTS
                         && cluster.meshSettings().topology() == Topology.HUB)
                 .isPresent();
         boolean hasHealthyHub = bypassEnabled && view.routers().stream().anyMatch(this::isStableHub);

@@ -17,7 +17,7 @@ import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
-import io.wgfabric.core.state.PresharedKeyRules;
+import io.wgfabric.core.state.PresharedKeyHandler;
 import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyAnswer.Given;
 import io.wgfabric.core.wire.PresharedKeyRequest;
@@ -71,7 +71,7 @@ public final class PresharedKeyIssuer {
         byte[] secret = Sealer.generateKey();
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            Bytes sealed = new Sealer(sealingKeyBytes).seal(PresharedKeyRules.nameOf(latest + 1), secret);
+            Bytes sealed = new Sealer(sealingKeyBytes).seal(PresharedKeyHandler.secretName(latest + 1), secret);
             return new SetPresharedKeys(latest + 1, view.sealingKeyState().generation(), sealed);
         } finally {
             Arrays.fill(secret, (byte) 0);
@@ -112,7 +112,7 @@ public final class PresharedKeyIssuer {
         try {
             Sealer sealer = new Sealer(sealingKeyBytes);
             for (Pair pair : request.pairs()) {
-                String name = PresharedKeyRules.nameOf(pair.generation());
+                String name = PresharedKeyHandler.secretName(pair.generation());
                 view.sealedSecret(name)
                         .ifPresent(ciphertext -> secrets.computeIfAbsent(
                                 pair.generation(), generation -> sealer.unseal(name, ciphertext)));

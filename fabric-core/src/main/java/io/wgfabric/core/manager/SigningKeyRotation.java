@@ -20,7 +20,7 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.state.SigningRules;
+import io.wgfabric.core.state.SigningKeyHandler;
 import java.security.KeyPair;
 import java.security.PublicKey;
 import java.time.Instant;
@@ -79,7 +79,7 @@ public final class SigningKeyRotation {
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
             int sealingGeneration = view.sealingKeyState().generation();
-            Bytes sealed = new Sealer(sealingKeyBytes).seal(SigningRules.nameOf(key, generation), secret);
+            Bytes sealed = new Sealer(sealingKeyBytes).seal(SigningKeyHandler.keyName(key, generation), secret);
             return switch (key) {
                 case TOKEN ->
                     new RotateSigningKey(
@@ -112,7 +112,7 @@ public final class SigningKeyRotation {
         Instant now = clock.instant();
         CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), keyPair, now);
         int signerGeneration = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
-        Bytes signer = view.publicKey(SigningRules.nameOf(SigningKeyType.CONFIG, signerGeneration))
+        Bytes signer = view.publicKey(SigningKeyHandler.keyName(SigningKeyType.CONFIG, signerGeneration))
                 .orElseThrow(() -> new CryptoException("the state has no key that signs configurations"));
         return new RotateSigningKey(
                 SigningKeyType.AUTHORITY,

@@ -29,7 +29,7 @@ import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PacketFilterCompiler;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.state.SigningRules;
+import io.wgfabric.core.state.SigningKeyHandler;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -401,8 +401,8 @@ public record Netmap(
         }
         CaCertificate next = new CaCertificate(
                 keys.newest(),
-                certificate(view, SigningRules.nameOf(SigningKeyType.AUTHORITY, keys.newest())),
-                certificate(view, SigningRules.crossOf(keys.newest())));
+                certificate(view, SigningKeyHandler.keyName(SigningKeyType.AUTHORITY, keys.newest())),
+                certificate(view, SigningKeyHandler.crossCertificateName(keys.newest())));
         return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
     }
 

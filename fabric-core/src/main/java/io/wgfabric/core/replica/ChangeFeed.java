@@ -11,7 +11,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ final class ChangeFeed {
     private ChangeFeed() {}
 
     /** Returns the changes after a cursor, or empty if the state has none yet. */
-    static Optional<ChangeBatch> after(State state, Cursor cursor) {
+    static Optional<ChangeBatch> after(FabricState state, Cursor cursor) {
         FabricView view = new StateView(state);
         AuditChain chain = state.audit();
         long epoch = view.stateVersion().epoch();

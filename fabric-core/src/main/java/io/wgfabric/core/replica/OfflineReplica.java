@@ -3,16 +3,16 @@ package io.wgfabric.core.replica;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.Machine;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FabricStateMachine;
 import java.util.function.Supplier;
 
 /** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */
 public final class OfflineReplica implements Replica {
-    private State state = State.empty();
+    private FabricState state = FabricState.empty();
 
-    public static FabricView viewOf(State state) {
+    public static FabricView viewOf(FabricState state) {
         return new StateView(state);
     }
 
@@ -21,21 +21,21 @@ public final class OfflineReplica implements Replica {
     }
 
     /** Decodes a log entry and applies it to a state. */
-    static Machine.Result applyCommand(State before, byte[] command) {
-        Envelope envelope = StateCodec.decodeEnvelope(command);
-        return Machine.apply(before, envelope, StateCodec.fingerprint(envelope));
+    static FabricStateMachine.ApplyResult applyCommand(FabricState before, byte[] command) {
+        CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+        return FabricStateMachine.apply(before, envelope, StateCodec.fingerprint(envelope));
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        Machine.Result result = applyCommand(state, command);
+        FabricStateMachine.ApplyResult result = applyCommand(state, command);
         state = result.state();
         return StateCodec.encode(result.outcome());
     }
 
     @Override
     public Supplier<byte[]> snapshot() {
-        State current = state;
+        FabricState current = state;
         return () -> StateCodec.encode(current);
     }
 

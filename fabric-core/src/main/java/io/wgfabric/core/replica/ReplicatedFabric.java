@@ -20,12 +20,12 @@ import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.presence.MonotonicClock;
+import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.Levels;
-import io.wgfabric.core.state.Machine;
-import io.wgfabric.core.state.RequestTable;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FabricStateMachine;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.IdempotencyTable;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
- * {@link State} and notifies watchers. Thread-safe.
+ * {@link FabricState} and notifies watchers. Thread-safe.
  */
 public final class ReplicatedFabric implements Fabric {
     /** The timeout for commands and linearizable reads, after which the outcome is unknown. */
@@ -84,8 +84,8 @@ public final class ReplicatedFabric implements Fabric {
     /** The capacity of the worker queue. When it is full, callers run their own tasks, which provides backpressure. */
     private static final int MAX_QUEUED_TASKS = 10_000;
 
-    private volatile State state = State.empty();
-    private volatile @Nullable State checkpoint;
+    private volatile FabricState state = FabricState.empty();
+    private volatile @Nullable FabricState checkpoint;
     private volatile @Nullable Throwable haltCause;
     private volatile @Nullable Authorizer authorizer;
     private volatile boolean closed;
@@ -117,7 +117,7 @@ public final class ReplicatedFabric implements Fabric {
 
     /** Starts the log and returns once its stored entries are applied. Closing the fabric closes the log. */
     public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock) {
-        return open(log, clock, Levels.NEWEST);
+        return open(log, clock, FeatureLevels.LATEST);
     }
 
     /**
@@ -192,7 +192,7 @@ public final class ReplicatedFabric implements Fabric {
     private CompletionStage<Outcome> submit(Actor actor, RequestId request, Command command, Executor appendExecutor) {
         Authorizer currentAuthorizer = authorizer;
         Authorizer.AuthorizationRequest attempt =
-                currentAuthorizer == null ? null : CommandRegistry.attempt(view(), actor, command);
+                currentAuthorizer == null ? null : CommandRegistry.authorizationRequest(view(), actor, command);
         if (currentAuthorizer == null || attempt == null) {
             return propose(actor, request, command, appendExecutor);
         }
@@ -240,15 +240,17 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
-        boolean useClusterTime = hasFeatureLevel(Levels.AGREED_TIME);
-        Instant time = useClusterTime ? clock.clusterTime().orElse(Envelope.UNKNOWN) : clock.instant();
-        return StateCodec.encode(new Envelope(
+        boolean useClusterTime = hasFeatureLevel(FeatureLevels.CLUSTER_TIME);
+        Instant time = useClusterTime ? clock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME) : clock.instant();
+        return StateCodec.encode(new CommandEnvelope(
                 time.truncatedTo(ChronoUnit.MILLIS),
                 actor,
                 request,
                 command,
                 useClusterTime ? clock.uptime() : null,
-                hasFeatureLevel(Levels.FAIR) ? log.status().self() : null));
+                hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
+                        ? log.status().self()
+                        : null));
     }
 
     /**
@@ -258,10 +260,10 @@ public final class ReplicatedFabric implements Fabric {
      * @return empty if the state is large and has not reached such a revision since this manager started
      */
     public Optional<FabricView> digestView() {
-        State current = state;
+        FabricState current = state;
         boolean small = current.nodes().size()
                         + current.tokens().size()
-                        + current.requests().answers().size()
+                        + current.requests().outcomes().size()
                 < LARGE_STATE_THRESHOLD;
         return Optional.ofNullable(small ? current : checkpoint).map(StateView::new);
     }
@@ -309,10 +311,10 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     private CompletionStage<Optional<Outcome>> findOutcome(Actor actor, RequestId request) {
-        RequestTable.Asked key = new RequestTable.Asked(actor.kind(), actor.id(), request);
+        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
         return log.barrier(TIMEOUT)
                 .thenApply(ignored ->
-                        Optional.ofNullable(state.requests().find(key)).map(RequestTable.Answer::outcome));
+                        Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
     }
 
     @Override
@@ -326,7 +328,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /** Returns the full state behind {@link #freshView}, for example for a backup. */
-    public CompletionStage<State> freshState() {
+    public CompletionStage<FabricState> freshState() {
         return log.barrier(TIMEOUT).thenApply(ignored -> state);
     }
 
@@ -384,7 +386,7 @@ public final class ReplicatedFabric implements Fabric {
     private final class StateApplier implements Replica {
         @Override
         public byte[] apply(long index, byte[] command) {
-            Machine.Result result = OfflineReplica.applyCommand(state, command);
+            FabricStateMachine.ApplyResult result = OfflineReplica.applyCommand(state, command);
             install(result.state());
             return StateCodec.encode(result.outcome());
         }
@@ -395,15 +397,15 @@ public final class ReplicatedFabric implements Fabric {
          */
         @Override
         public byte[] onProposal(String member, byte[] command) {
-            Envelope envelope = StateCodec.decodeEnvelope(command);
-            return !hasFeatureLevel(Levels.FAIR) || member.equals(envelope.manager())
+            CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+            return !hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION) || member.equals(envelope.manager())
                     ? command
                     : StateCodec.encode(envelope.proposedBy(member));
         }
 
         @Override
         public Supplier<byte[]> snapshot() {
-            State current = state;
+            FabricState current = state;
             return () -> StateCodec.encode(current);
         }
 
@@ -413,14 +415,14 @@ public final class ReplicatedFabric implements Fabric {
         }
 
         /** Installs a new state. Halts if its feature level is unsupported, before an unknown command can arrive. */
-        private void install(State newState) {
+        private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {
                 throw new IllegalStateException("this manager's software is too old: the cluster is at level "
                         + cluster.level() + ", and it knows no level above " + supportedLevel
                         + "; install a newer version");
             }
-            clock.advanceUptime(newState.running());
+            clock.advanceUptime(newState.uptime());
             if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {
                 checkpoint = newState;
             }

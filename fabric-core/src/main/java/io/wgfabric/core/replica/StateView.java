@@ -21,7 +21,7 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +30,7 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only {@link FabricView} of one state. */
-public record StateView(State state) implements FabricView {
+public record StateView(FabricState state) implements FabricView {
 
     @Override
     public Revision revision() {
@@ -80,21 +80,21 @@ public record StateView(State state) implements FabricView {
     @Override
     public List<PoolUsage> pools() {
         return state.addresses().pools().stream()
-                .map(pool -> state.addresses().use(pool))
+                .map(pool -> state.addresses().usage(pool))
                 .toList();
     }
 
     @Override
     public Optional<AddressStatus> address(Address address) {
-        return state.addresses().mayGive(address)
-                ? Optional.of(state.addresses().use(address, state.time()))
+        return state.addresses().isAllocatable(address)
+                ? Optional.of(state.addresses().usage(address, state.time()))
                 : Optional.empty();
     }
 
     @Override
     public List<AddressStatus> addresses(@Nullable Address after, int limit) {
-        return state.addresses().after(after, limit).stream()
-                .map(address -> state.addresses().use(address, state.time()))
+        return state.addresses().listAfter(after, limit).stream()
+                .map(address -> state.addresses().usage(address, state.time()))
                 .toList();
     }
 
@@ -171,7 +171,7 @@ public record StateView(State state) implements FabricView {
 
     @Override
     public List<AuditEntry> routineAudit() {
-        return List.copyOf(state.routine().entries().values());
+        return List.copyOf(state.routineAudit().entries().values());
     }
 
     @Override

@@ -10,27 +10,29 @@ import java.util.Map;
 import org.pcollections.TreePMap;
 
 /**
- * The newest entries of the audit log, each bound to all before it by a hash. Immutable.
+ * The most recent entries of the audit log, each linked to its predecessor by a hash. Immutable.
  *
- * @param entries the entries by number
- * @param last the hash of the newest entry
+ * @param entries the retained entries by number
+ * @param lastHash the hash of the newest entry
  */
-public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes last) {
+public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes lastHash) {
 
-    /** The value that stands for the hash before the first entry. */
-    public static final Bytes START = Bytes.of(new byte[32]);
+    /** The hash that precedes the first entry. */
+    public static final Bytes INITIAL_HASH = Bytes.of(new byte[32]);
 
     public static AuditChain empty() {
-        return new AuditChain(TreePMap.empty(), 0, START);
+        return new AuditChain(TreePMap.empty(), 0, INITIAL_HASH);
     }
 
     /**
-     * @param limit how many entries are kept; the oldest goes
-     * @param next the entry; its number and its hash are set here
+     * Returns the chain with an entry appended.
+     *
+     * @param limit the number of entries to retain; the oldest is evicted
+     * @param next the entry, whose number and hash this method assigns
      */
     AuditChain append(int limit, AuditEntry next) {
         long number = count + 1;
-        Bytes hash = hash(last, number, next);
+        Bytes hash = hash(lastHash, number, next);
         AuditEntry entry = new AuditEntry(
                 number,
                 next.revision(),
@@ -43,35 +45,38 @@ public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes l
                 next.detail(),
                 next.manager(),
                 hash);
-        TreePMap<Long, AuditEntry> grown = entries.plus(number, entry);
-        Map.Entry<Long, AuditEntry> first = grown.firstEntry();
-        if (grown.size() > limit && first != null) {
-            grown = grown.minus(first.getKey());
+        TreePMap<Long, AuditEntry> newEntries = entries.plus(number, entry);
+        Map.Entry<Long, AuditEntry> oldest = newEntries.firstEntry();
+        if (newEntries.size() > limit && oldest != null) {
+            newEntries = newEntries.minus(oldest.getKey());
         }
-        return new AuditChain(grown, number, hash);
+        return new AuditChain(newEntries, number, hash);
     }
 
-    /** Whether an entry's hash is what the hash before it and its own fields make it. */
-    public static boolean verifies(Bytes before, AuditEntry entry) {
-        return hash(before, entry.number(), entry).equals(entry.hash());
+    /** Returns whether an entry's hash matches its fields and the previous hash. */
+    public static boolean verify(Bytes previousHash, AuditEntry entry) {
+        return hash(previousHash, entry.number(), entry).equals(entry.hash());
     }
 
-    /** Whether the entries that are kept follow each other without a gap, up to the newest. */
-    public boolean isWhole() {
-        Bytes before = count == entries.size() ? empty().last() : null;
+    /** Returns whether the retained entries form an unbroken hash chain up to the newest entry. */
+    public boolean isIntact() {
+        Bytes previousHash = count == entries.size() ? empty().lastHash() : null;
         long number = count - entries.size();
         for (AuditEntry entry : entries.values()) {
             number++;
-            if (entry.number() != number || (before != null && !verifies(before, entry))) {
+            if (entry.number() != number || (previousHash != null && !verify(previousHash, entry))) {
                 return false;
             }
-            before = entry.hash();
+            previousHash = entry.hash();
         }
-        return number == count && last.equals(before == null ? last : before);
+        return number == count && lastHash.equals(previousHash == null ? lastHash : previousHash);
     }
 
-    /** Returns the SHA-256 of the fields, each with its length before it, so that no two entries share an encoding. */
-    private static Bytes hash(Bytes before, long number, AuditEntry entry) {
+    /**
+     * Returns the SHA-256 of the previous hash and the entry's fields. Fields are length-prefixed so that the encoding
+     * is unambiguous.
+     */
+    private static Bytes hash(Bytes previousHash, long number, AuditEntry entry) {
         List<String> fields = new ArrayList<>(List.of(
                 Long.toString(number),
                 entry.revision().toString(),
@@ -88,7 +93,7 @@ public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes l
             fields.add(entry.manager());
         }
         List<byte[]> parts = new ArrayList<>();
-        parts.add(before.toArray());
+        parts.add(previousHash.toArray());
         for (String field : fields) {
             byte[] bytes = field.getBytes(StandardCharsets.UTF_8);
             parts.add(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());

@@ -1,10 +1,10 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.Permissions.Need.admins;
-import static io.wgfabric.core.state.Permissions.Need.operators;
-import static io.wgfabric.core.state.Permissions.Need.operatorsOrSelf;
-import static io.wgfabric.core.state.Permissions.Need.self;
-import static io.wgfabric.core.state.Permissions.Need.system;
+import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
+import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.self;
+import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.system;
 
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Authorizer;
@@ -14,7 +14,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.state.Permissions.Need;
+import io.wgfabric.core.state.PermissionChecker.PermissionRequirement;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,176 +26,218 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every command has one line here: its tag in the log, the cluster level that it came with, who may ask for it, and the
- * rule that decides it. The tag without its version is the command's name in the audit chain. A released tag never
- * changes its meaning; a command that changes gets a new tag, and its old one is read for ever.
+ * Maps each command type to its log tag, minimum feature level, required permission and handler. The tag without its
+ * version is the command's name in the audit log.
+ *
+ * <p>A released tag never changes its meaning. A changed command gets a new tag, and the old one must remain readable.
  */
 public final class CommandRegistry {
-    private static final List<Kind<?>> KINDS = List.of(
-            kind(
+    private static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
                     "bootstrap-cluster/1",
                     1,
                     InternalCommand.BootstrapCluster.class,
                     c -> system(c.cluster()),
-                    ClusterRules::bootstrap),
-            kind("create-token/1", 1, InternalCommand.CreateToken.class, c -> operators(c.token()), TokenRules::create),
-            kind("revoke-token/1", 1, Command.RevokeToken.class, c -> operators(c.token()), TokenRules::revoke),
-            kind(
+                    ClusterLifecycleHandler::bootstrap),
+            define(
+                    "create-token/1",
+                    1,
+                    InternalCommand.CreateToken.class,
+                    c -> operators(c.token()),
+                    TokenHandler::create),
+            define("revoke-token/1", 1, Command.RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
+            define(
                     "join-node/1",
                     1,
                     InternalCommand.JoinNode.class,
-                    c -> new Need(c.node(), null, false, true),
-                    (draft, envelope, c) -> JoinRules.join(draft, envelope.actor(), c)),
-            kind("update-node/1", 1, InternalCommand.UpdateNode.class, c -> self(c.node()), NodeRules::update),
-            kind("remove-node/1", 1, Command.RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeRules::remove),
-            kind(
+                    c -> new PermissionRequirement(c.node(), null, false, true),
+                    (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
+            define("update-node/1", 1, InternalCommand.UpdateNode.class, c -> self(c.node()), NodeHandler::update),
+            define("remove-node/1", 1, Command.RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeHandler::remove),
+            define(
                     "quarantine-node/1",
                     1,
                     Command.QuarantineNode.class,
                     c -> operators(c.node()),
-                    QuarantineRules::quarantine),
-            kind("release-node/1", 1, Command.ReleaseNode.class, c -> operators(c.node()), QuarantineRules::release),
-            kind(
+                    QuarantineHandler::quarantine),
+            define(
+                    "release-node/1",
+                    1,
+                    Command.ReleaseNode.class,
+                    c -> operators(c.node()),
+                    QuarantineHandler::release),
+            define(
                     "rotate-node-key/1",
                     1,
                     Command.RotateNodeKey.class,
                     c -> operatorsOrSelf(c.node()),
-                    RotationRules::rotate),
-            kind("publish-key/1", 1, InternalCommand.PublishKey.class, c -> self(c.node()), RotationRules::publish),
-            kind(
+                    KeyRotationHandler::rotate),
+            define(
+                    "publish-key/1",
+                    1,
+                    InternalCommand.PublishKey.class,
+                    c -> self(c.node()),
+                    KeyRotationHandler::publish),
+            define(
                     "advance-rotation/1",
                     1,
                     InternalCommand.AdvanceRotation.class,
                     c -> system(c.node()),
-                    RotationRules::advance),
-            kind(
+                    KeyRotationHandler::advance),
+            define(
                     "record-refusal/1",
                     1,
                     InternalCommand.RecordRefusal.class,
                     c -> system(c.subject()),
-                    Permissions::recordRefusal),
-            kind(
+                    PermissionChecker::recordRejection),
+            define(
                     "raise-level/1",
                     1,
                     InternalCommand.RaiseLevel.class,
                     c -> system("level " + c.level()),
-                    LevelRules::raise),
-            kind(
+                    FeatureLevelHandler::raise),
+            define(
                     "recover-cluster/1",
                     1,
                     InternalCommand.RecoverCluster.class,
-                    c -> new Need(c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
-                    ClusterRules::recover),
-            kind(
+                    c -> new PermissionRequirement(
+                            c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
+                    ClusterLifecycleHandler::recover),
+            define(
                     "rotate-sealing-key/1",
                     2,
                     InternalCommand.RotateSealingKey.class,
                     c -> admins("generation " + c.generation()),
-                    SealingRules::rotate),
-            kind("add-pool/1", 2, Command.AddPool.class, c -> admins(c.pool()), AddressRules::addPool),
-            kind(
+                    SealingKeyHandler::rotate),
+            define("add-pool/1", 2, Command.AddPool.class, c -> admins(c.pool()), AddressHandler::addPool),
+            define(
                     "reserve-address/1",
                     2,
                     Command.ReserveAddress.class,
                     c -> operators(c.address()),
-                    AddressRules::reserve),
-            kind(
+                    AddressHandler::reserve),
+            define(
                     "release-address/1",
                     2,
                     Command.ReleaseAddress.class,
                     c -> operators(c.address()),
-                    AddressRules::release),
-            kind(
+                    AddressHandler::release),
+            define(
                     "create-operator/1",
                     2,
                     Command.CreateOperator.class,
                     c -> admins(c.operator().id()),
-                    OperatorRules::create),
-            kind(
+                    OperatorHandler::create),
+            define(
                     "revoke-operator/1",
                     2,
                     Command.RevokeOperator.class,
                     c -> admins(c.operator()),
-                    OperatorRules::revoke),
-            kind("approve-node/1", 2, Command.ApproveNode.class, c -> operators(c.node()), ApprovalRules::approve),
-            kind(
+                    OperatorHandler::revoke),
+            define("approve-node/1", 2, Command.ApproveNode.class, c -> operators(c.node()), ApprovalHandler::approve),
+            define(
                     "end-quarantine/1",
                     2,
                     InternalCommand.EndQuarantine.class,
                     c -> system(c.node()),
-                    QuarantineRules::end),
-            kind(
+                    QuarantineHandler::expire),
+            define(
                     "rotate-signing-key/1",
                     2,
                     InternalCommand.RotateSigningKey.class,
-                    c -> admins(SigningRules.subject(c.key(), c.generation())),
-                    SigningRules::rotate),
-            kind(
+                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::rotate),
+            define(
                     "use-signing-key/1",
                     2,
                     InternalCommand.UseSigningKey.class,
-                    c -> system(SigningRules.subject(c.key(), c.generation())),
-                    SigningRules::use),
-            kind(
+                    c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::activate),
+            define(
                     "retire-signing-key/1",
                     2,
                     Command.RetireSigningKey.class,
-                    c -> admins(SigningRules.subject(c.key(), c.generation())),
-                    SigningRules::retire),
-            kind("set-mesh-policy/1", 2, Command.SetMeshPolicy.class, c -> admins("mesh"), MeshRules::setPolicy),
-            kind(
+                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::retire),
+            define(
+                    "set-mesh-policy/1",
+                    2,
+                    Command.SetMeshPolicy.class,
+                    c -> admins("mesh"),
+                    RoutingHandler::setMeshSettings),
+            define(
                     "set-preshared-keys/1",
                     2,
                     InternalCommand.SetPresharedKeys.class,
                     c -> admins("pre-shared keys"),
-                    PresharedKeyRules::set),
-            kind("set-hub/1", 2, Command.SetHub.class, c -> operators(c.node()), MeshRules::setHub),
-            kind("offer-routes/1", 2, InternalCommand.OfferRoutes.class, c -> self(c.node()), MeshRules::offer),
-            kind("approve-routes/1", 2, Command.ApproveRoutes.class, c -> operators(c.node()), MeshRules::approve),
-            kind(
+                    PresharedKeyHandler::set),
+            define("set-hub/1", 2, Command.SetHub.class, c -> operators(c.node()), RoutingHandler::setHub),
+            define(
+                    "offer-routes/1",
+                    2,
+                    InternalCommand.OfferRoutes.class,
+                    c -> self(c.node()),
+                    RoutingHandler::advertise),
+            define(
+                    "approve-routes/1",
+                    2,
+                    Command.ApproveRoutes.class,
+                    c -> operators(c.node()),
+                    RoutingHandler::approve),
+            define(
                     "set-time/1",
                     3,
                     Command.SetTime.class,
                     c -> admins("time"),
-                    (draft, envelope, c) -> TimeRules.set(draft, envelope)),
-            kind("renew-node/1", 5, Command.RenewNode.class, c -> operators(c.node()), NodeRules::renew),
-            kind("rename-node/1", 5, Command.RenameNode.class, c -> operators(c.node()), NodeRules::rename),
-            kind("tag-node/1", 5, Command.TagNode.class, c -> operators(c.node()), NodeRules::tag),
-            kind("set-policy/1", 5, Command.SetPolicy.class, c -> admins("policy"), PolicyRules::set),
-            kind(
+                    (tx, envelope, c) -> ClusterTimeHandler.set(tx, envelope)),
+            define("renew-node/1", 5, Command.RenewNode.class, c -> operators(c.node()), NodeHandler::renew),
+            define("rename-node/1", 5, Command.RenameNode.class, c -> operators(c.node()), NodeHandler::rename),
+            define("tag-node/1", 5, Command.TagNode.class, c -> operators(c.node()), NodeHandler::tag),
+            define("set-policy/1", 5, Command.SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
+            define(
                     "change-dns/1",
                     5,
                     Command.ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
-                    DnsRules::change),
-            kind("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsRules::setUpstream),
-            kind("use-router/1", 7, InternalCommand.UseRouter.class, c -> system(c.node()), MeshRules::use),
-            kind(
+                    DnsHandler::change),
+            define("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define(
+                    "use-router/1",
+                    7,
+                    InternalCommand.UseRouter.class,
+                    c -> system(c.node()),
+                    RoutingHandler::activateRouter),
+            define(
                     "set-gateways/1",
                     7,
                     InternalCommand.SetGateways.class,
-                    c -> admins("gateways").orOfManagers(),
-                    DeviceRules::setGateways),
-            kind(
+                    c -> admins("gateways").allowingManagers(),
+                    DeviceHandler::setGateways),
+            define(
                     "add-device/1",
                     7,
                     InternalCommand.AddDevice.class,
-                    c -> new Need(c.device().id(), null, true, true),
-                    DeviceRules::add),
-            kind("move-devices/1", 7, InternalCommand.MoveDevices.class, c -> system(c.gateway()), DeviceRules::move),
-            kind("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantRules::add),
-            kind("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), MeshRules::bypass),
-            kind(
+                    c -> new PermissionRequirement(c.device().id(), null, true, true),
+                    DeviceHandler::add),
+            define(
+                    "move-devices/1",
+                    7,
+                    InternalCommand.MoveDevices.class,
+                    c -> system(c.gateway()),
+                    DeviceHandler::move),
+            define("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantHandler::add),
+            define("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), RoutingHandler::bypass),
+            define(
                     "set-identity-provider/1",
                     9,
                     Command.SetIdentityProvider.class,
                     c -> admins("sign-in"),
-                    OperatorRules::setProvider));
+                    OperatorHandler::setProvider));
 
-    private static final Map<Class<?>, Kind<?>> BY_TYPE =
-            KINDS.stream().collect(Collectors.toMap(Kind::type, kind -> kind));
-    private static final Map<String, Kind<?>> BY_TAG =
-            KINDS.stream().collect(Collectors.toMap(Kind::tag, kind -> kind));
+    private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
+            DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));
+    private static final Map<String, CommandDefinition<?>> BY_TAG =
+            DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::tag, definition -> definition));
 
     static {
         Stream.of(Command.class, InternalCommand.class)
@@ -208,53 +250,70 @@ public final class CommandRegistry {
                 });
     }
 
-    /** Decides a command that its actor may ask for. Whatever it has changed in the draft is dropped if it refuses. */
-    private interface Rule<C> {
-        Verdict decide(Draft draft, Envelope envelope, C command);
+    /**
+     * Applies a command that has passed the permission check. If it rejects the command, its changes to the transaction
+     * are discarded.
+     */
+    private interface CommandHandler<C> {
+        HandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
     }
 
-    /** Decides a command for which neither the time nor the actor matters. */
-    private interface PlainRule<C> {
-        Verdict decide(Draft draft, C command);
+    /** A command handler that does not need the envelope. */
+    private interface SimpleCommandHandler<C> {
+        HandlerResult handle(StateTransaction tx, C command);
     }
 
-    private record Kind<C extends Command>(String tag, int level, Class<C> type, Function<C, Need> need, Rule<C> rule) {
-        Need needOf(Command command) {
-            return need.apply(type.cast(command));
+    private record CommandDefinition<C extends Command>(
+            String tag,
+            int level,
+            Class<C> type,
+            Function<C, PermissionRequirement> requirement,
+            CommandHandler<C> handler) {
+        PermissionRequirement requirementFor(Command command) {
+            return requirement.apply(type.cast(command));
         }
 
-        Verdict decide(Draft draft, Envelope envelope) {
-            return rule.decide(draft, envelope, type.cast(envelope.command()));
+        HandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+            return handler.handle(tx, envelope, type.cast(envelope.command()));
         }
     }
 
     private CommandRegistry() {}
 
-    private static <C extends Command> Kind<C> kind(
-            String tag, int level, Class<C> type, Function<C, Need> need, Rule<C> rule) {
-        return new Kind<>(tag, level, type, need, rule);
+    private static <C extends Command> CommandDefinition<C> define(
+            String tag,
+            int level,
+            Class<C> type,
+            Function<C, PermissionRequirement> requirement,
+            CommandHandler<C> handler) {
+        return new CommandDefinition<>(tag, level, type, requirement, handler);
     }
 
-    private static <C extends Command> Kind<C> kind(
-            String tag, int level, Class<C> type, Function<C, Need> need, PlainRule<C> rule) {
-        return kind(tag, level, type, need, (draft, envelope, command) -> rule.decide(draft, command));
+    private static <C extends Command> CommandDefinition<C> define(
+            String tag,
+            int level,
+            Class<C> type,
+            Function<C, PermissionRequirement> requirement,
+            SimpleCommandHandler<C> handler) {
+        return define(tag, level, type, requirement, (tx, envelope, command) -> handler.handle(tx, command));
     }
 
-    private static Kind<?> of(Command command) {
+    private static CommandDefinition<?> definitionOf(Command command) {
         return Objects.requireNonNull(BY_TYPE.get(command.getClass()));
     }
 
-    static Need need(Command command) {
-        return of(command).needOf(command);
+    static PermissionRequirement requirement(Command command) {
+        return definitionOf(command).requirementFor(command);
     }
 
-    static Verdict decide(Draft draft, Envelope envelope) {
-        return of(envelope.command()).decide(draft, envelope);
+    static HandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+        return definitionOf(envelope.command()).handle(tx, envelope);
     }
 
-    /** Returns what an application's rights are asked about a command; null if they are not asked. */
-    public static Authorizer.@Nullable AuthorizationRequest attempt(FabricView view, Actor actor, Command command) {
-        Object subject = need(command).subject();
+    /** Returns the request to pass to the application's {@link Authorizer}, or null if the command is exempt. */
+    public static Authorizer.@Nullable AuthorizationRequest authorizationRequest(
+            FabricView view, Actor actor, Command command) {
+        Object subject = requirement(command).subject();
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM
                 || (byNode && subject.toString().equals(actor.id()))
@@ -263,11 +322,11 @@ public final class CommandRegistry {
         }
         Set<String> tags = new TreeSet<>();
         if (subject instanceof NodeId node) {
-            view.node(node).ifPresent(known -> tags.addAll(known.tags()));
+            view.node(node).ifPresent(existing -> tags.addAll(existing.tags()));
         }
         String token = actor.kind() == Actor.Kind.TOKEN ? actor.id() : subject.toString();
         if (TokenId.isValid(token)) {
-            view.token(new TokenId(token)).ifPresent(known -> tags.addAll(known.tags()));
+            view.token(new TokenId(token)).ifPresent(existing -> tags.addAll(existing.tags()));
         }
         if (command instanceof InternalCommand.CreateToken create) {
             tags.addAll(create.tags());
@@ -281,27 +340,25 @@ public final class CommandRegistry {
         return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);
     }
 
-    /** Returns the stable name for the audit chain, such as {@code create-token}. */
+    /** Returns the command's stable name in the audit log, such as {@code create-token}. */
     static String name(Command command) {
-        String tag = of(command).tag();
+        String tag = definitionOf(command).tag();
         return tag.substring(0, tag.indexOf('/'));
     }
 
-    /**
-     * Returns the cluster level from which a command may be used: below it, a manager may be one that cannot read it.
-     */
-    public static int requiredLevel(Command command) {
-        return Math.max(of(command).level(), command.contentFeatureLevel());
+    /** Returns the minimum feature level at which every manager can read the command. */
+    public static int requiredFeatureLevel(Command command) {
+        return Math.max(definitionOf(command).level(), command.contentFeatureLevel());
     }
 
-    /** Returns the stable name and version in the log, such as {@code create-token/1}. */
+    /** Returns the command's stable, versioned tag in the Raft log, such as {@code create-token/1}. */
     public static String tag(Command command) {
-        return of(command).tag();
+        return definitionOf(command).tag();
     }
 
-    /** Returns the type of command that a tag stands for; null if this version does not know it. */
+    /** Returns the command type for a tag, or null if this version does not know the tag. */
     public static @Nullable Class<? extends Command> type(String tag) {
-        Kind<?> kind = BY_TAG.get(tag);
-        return kind == null ? null : kind.type();
+        CommandDefinition<?> definition = BY_TAG.get(tag);
+        return definition == null ? null : definition.type();
     }
 }

@@ -31,17 +31,17 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that the fabric makes for itself or for a node. It carries keys, ids or checks that only the class which
- * makes it can provide, so it is no part of the API.
+ * A command that the fabric creates for itself or for a node. These commands are not public API, because they carry
+ * keys, IDs or check results that only the creating component can provide.
  */
 public sealed interface InternalCommand extends Command.Internal {
     /**
-     * Makes the cluster; the first command of every log.
+     * Creates the cluster. This is the first command in every log.
      *
-     * @param pools the first address pools; {@link Command.AddPool} adds more
-     * @param caCertificate the certificate authority's certificate, DER
-     * @param secrets the cluster's private keys by name, each sealed: ciphertext only
-     * @param publicKeys the public halves by name, as X.509 SubjectPublicKeyInfo or certificate, DER
+     * @param pools the initial address pools; {@link Command.AddPool} adds more
+     * @param caCertificate the DER-encoded CA certificate
+     * @param secrets the cluster's sealed private keys by name
+     * @param publicKeys the public keys by name, each a DER-encoded X.509 SubjectPublicKeyInfo or certificate
      * @param admin the first operator
      */
     record BootstrapCluster(
@@ -63,13 +63,14 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Makes a token. Its times are the state's, so that the same wish through another manager is the same command.
+     * Creates a join token. The validity period is relative to the state's time, so that a retry through another
+     * manager produces an identical command.
      *
-     * @param notBefore the time from which it admits; null for now
-     * @param ttl how long it admits from then
-     * @param uses how many joins it admits; 0 for any number
-     * @param approval true if each node that joins with it waits for an operator's approval, else null; peers alone
-     * @param grace how long its ephemeral nodes may be away; null for {@link Limits#DEFAULT_EPHEMERAL_GRACE}
+     * @param notBefore the start of the validity period; null for now
+     * @param ttl the length of the validity period
+     * @param uses the maximum number of joins; 0 for unlimited
+     * @param approval true if joining nodes need an operator's approval, otherwise null; not allowed for managers
+     * @param grace how long its ephemeral nodes can be offline; null for {@link Limits#DEFAULT_EPHEMERAL_GRACE}
      */
     record CreateToken(
             TokenId token,
@@ -88,11 +89,11 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(role);
             Objects.requireNonNull(ttl);
             Objects.requireNonNull(tags);
-            // "No approval" is always null, so that equal commands are equal bytes.
+            // Normalize false to null so that equal commands serialize to equal bytes.
             approval = Boolean.TRUE.equals(approval) ? approval : null;
         }
 
-        /** Makes a token whose nodes need no approval. */
+        /** Creates a command for a token that does not require approval. */
         public CreateToken(
                 TokenId token,
                 Role role,
@@ -115,13 +116,13 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Counts a use of the token, gives the addresses, accepts the keys and makes the node, or does none of it.
+     * Adds a node, atomically consuming one use of the token, allocating addresses and registering the keys.
      *
-     * @param token null only where the caller needs none: a manager while there is no other
-     * @param name null to have one made from the node's id
+     * @param token the join token; null only for a manager that joins while there is no other manager
+     * @param name the node name; null to derive it from the node ID
      * @param keys the node's public keys
-     * @param endpoints the endpoints at which its WireGuard can be reached from outside, by plane
-     * @param services how a manager is reached by others; null for a peer
+     * @param endpoints the endpoints of the node's WireGuard interfaces
+     * @param services the manager's service addresses; null for a peer
      */
     record JoinNode(
             @Nullable TokenId token,
@@ -136,7 +137,7 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(node);
             Objects.requireNonNull(role);
             keys.requireValidForAgent(role);
-            // The machine decides which generation they are of.
+            // The state machine assigns the PSK generation.
             keys = keys.withGeneration(0);
             Objects.requireNonNull(endpoints);
         }
@@ -147,7 +148,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Tells where a node that came back is reached now. */
+    /** Updates the endpoints of a node and, for a manager, its service addresses. */
     record UpdateNode(
             NodeId node, NodeEndpoints endpoints, @Nullable ManagerServices services) implements InternalCommand {
         public UpdateNode {
@@ -161,7 +162,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** The rotating node gives the new key of a plane that carries none of its pairs. */
+    /** Publishes the new key of a rotating node's idle interface. */
     record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
         public PublishKey {
             Objects.requireNonNull(node);
@@ -171,10 +172,10 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Ends a phase of a rotation, since every online node has done its part, or gives the rotation up: its node has
-     * gone, so pairs that had moved go back to the main plane and its keys.
+     * Ends a key rotation phase that all online nodes have completed, or aborts the rotation of a node that went
+     * offline. On abort, pairs that had switched return to the main interface and its keys.
      *
-     * @param from the phase to end; the command is refused if another one has begun
+     * @param from the phase to end; the command is rejected if the rotation is in another phase
      */
     record AdvanceRotation(NodeId node, KeyRotation.Phase from, boolean abort) implements InternalCommand {
         public AdvanceRotation {
@@ -184,11 +185,12 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Puts into the audit chain what was refused before it could become a command.
+     * Adds an audit entry for requests that were rejected before they became commands.
      *
-     * @param subject the thing that was asked for
-     * @param reason the rule that refused it
-     * @param count the number of refusals since the last record, so that an attacker fills no log
+     * @param subject what was requested
+     * @param reason the rejection reason
+     * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
+     *     the log
      */
     record RecordRefusal(String subject, Rejection.Reason reason, int count) implements InternalCommand {
         public RecordRefusal {
@@ -198,19 +200,19 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Lets the cluster use what came with a level, since the software of every manager knows it. It is never taken
-     * back.
+     * Raises the cluster's feature level once every manager supports the new level. This cannot be undone.
      *
-     * @param level higher than the cluster's
+     * @param level the new level, which must be higher than the current one
      */
     record RaiseLevel(int level) implements InternalCommand {}
 
     /**
-     * Begins a new epoch with one manager, since a majority of the others is lost: they are removed, and whatever they
-     * may still say is of the dead epoch. Only the fabric itself asks for it, on the survivor's own machine.
+     * Starts a new epoch with a single manager after the quorum is lost. All other managers are removed, and any
+     * messages from them belong to the old epoch. Only the system actor submits this command, on the surviving
+     * manager's host.
      *
-     * @param epoch the new epoch, the one after the present; so two recoveries at once cannot both be meant
-     * @param survivor the manager that goes on; a cluster that is restored has it join next
+     * @param epoch the current epoch plus one, so that only one of two concurrent recoveries succeeds
+     * @param survivor the manager that remains; in a restore, the manager that joins next
      */
     record RecoverCluster(long epoch, NodeId survivor, String reason) implements InternalCommand {
         public RecoverCluster {
@@ -220,11 +222,11 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Puts the cluster's secrets under a new sealing key, and gives that key to the present managers.
+     * Re-encrypts the cluster's secrets with a new sealing key and distributes that key to the active managers.
      *
-     * @param generation the generation of the new key: one more than that of the old
-     * @param secrets all secrets of the state by name, sealed under the new key
-     * @param wrapped the new key for each active manager, encrypted to its {@link ManagerServices#key}
+     * @param generation the current generation plus one
+     * @param secrets all secrets of the state by name, sealed with the new key
+     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerServices#key}
      */
     record RotateSealingKey(int generation, SortedMap<String, Bytes> secrets, SortedMap<NodeId, Bytes> wrapped)
             implements InternalCommand {
@@ -235,9 +237,10 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Ends a quarantine whose time is over; only the fabric itself asks for it.
+     * Ends an expired quarantine. Only the system actor submits this command.
      *
-     * @param until the time at which it was to end; the command is refused before, and if the end is another by now
+     * @param until the expected expiry time; the command is rejected if that time has not been reached or the expiry
+     *     has changed
      */
     record EndQuarantine(NodeId node, Instant until) implements InternalCommand {
         public EndQuarantine {
@@ -247,15 +250,15 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Begins a rotation of a signing key: makes the next one known to every manager.
+     * Starts a signing key rotation by publishing the next key to all managers.
      *
-     * @param generation the generation of the next key: one more than that of the newest
-     * @param sealing the generation of the sealing key that the secret is sealed under
-     * @param secret the private key, sealed
-     * @param publicKey the public half, as in {@link BootstrapCluster#publicKeys}; an authority's certificate
-     * @param cross for an authority alone: the same key, certified by the authority before
-     * @param signer for an authority alone: the certificate that the key which signs configurations has from it
-     * @param signerOf the generation of that key; 0 for none
+     * @param generation the newest generation plus one
+     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed private key
+     * @param publicKey the public key, as in {@link BootstrapCluster#publicKeys}; for a CA, its certificate
+     * @param cross for a CA only: the new CA key, cross-signed by the previous CA
+     * @param signer for a CA only: the certificate that the new CA issued for the netmap signing key
+     * @param signerOf the generation of that netmap signing key; 0 for none
      */
     record RotateSigningKey(
             SigningKeyType key,
@@ -273,13 +276,13 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(publicKey);
         }
 
-        /** Begins the rotation of a key that is no authority's. */
+        /** Creates a command that rotates a signing key other than the CA. */
         public RotateSigningKey(SigningKeyType key, int generation, int sealing, Bytes secret, Bytes publicKey) {
             this(key, generation, sealing, secret, publicKey, null, null, 0);
         }
     }
 
-    /** Signs with the newest key from now on, since every manager knows it; the old private key is forgotten. */
+    /** Activates the newest signing key once every manager has it, and deletes the old private key. */
     record UseSigningKey(SigningKeyType key, int generation) implements InternalCommand {
         public UseSigningKey {
             Objects.requireNonNull(key);
@@ -287,18 +290,17 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Switches the pre-shared keys of pairs on, with a new secret of the cluster, or off; see {@link PresharedKeyState}.
-     * Does nothing if they are so already.
+     * Enables PSKs with a new cluster secret, or disables them; see {@link PresharedKeyState}. Has no effect if they
+     * are already in the requested state.
      *
-     * @param generation the generation of the new secret, one more than that of the last; that of the present one to
-     *     switch off
-     * @param sealing the generation of the sealing key that the secret is sealed under
-     * @param secret sealed; null to switch off
+     * @param generation to enable, the current generation plus one; to disable, the current generation
+     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed secret; null to disable PSKs
      */
     record SetPresharedKeys(
             int generation, int sealing, @Nullable Bytes secret) implements InternalCommand {}
 
-    /** A node says which networks behind it it would forward to; nothing is sent there before that is approved. */
+    /** Sets the subnet routes that a node advertises. A route carries no traffic until it is approved. */
     record OfferRoutes(NodeId node, List<Prefix> networks) implements InternalCommand {
         public OfferRoutes {
             Objects.requireNonNull(node);
@@ -306,7 +308,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Lets a router that stands by for a network carry it; only the fabric itself asks for it. */
+    /** Makes a standby router the active router for a subnet. Only the system actor submits this command. */
     record UseRouter(NodeId node, Prefix network) implements InternalCommand {
         public UseRouter {
             Objects.requireNonNull(node);
@@ -315,13 +317,12 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Names the gateways, and says how devices reach them. An import brings pools and devices along, so that all of it
-     * is done or nothing.
+     * Sets the gateway nodes and their shared settings. For an import, it also adds pools and devices atomically.
      *
-     * @param shared without addresses to keep those of before, or to get one from the pools
-     * @param nodes hubs, at most {@link Limits#MAX_GATEWAYS}; none to serve no device any more
-     * @param sealing the generation of the sealing key that all secrets here are sealed under
-     * @param secret the private key, sealed; null if it stays
+     * @param shared the gateway settings; without addresses, the current ones are kept or one is allocated
+     * @param nodes at most {@link Limits#MAX_GATEWAYS} hubs; empty to stop serving devices
+     * @param sealing the generation of the sealing key that encrypts all secrets in this command
+     * @param secret the sealed private key; null to keep the current one
      */
     record SetGateways(
             GatewaySettings shared,
@@ -340,10 +341,10 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Makes a node without an agent.
+     * Adds a device, which is a node without an agent.
      *
-     * @param token the token that admits it and gives its tags; null if an operator asks
-     * @param sealing the generation of the sealing key that its pre-shared key is sealed under
+     * @param token the join token, which also determines the tags; null if an operator adds the device
+     * @param sealing the generation of the sealing key that encrypts the device's PSK
      */
     record AddDevice(@Nullable TokenId token, DeviceSpec device, int sealing) implements InternalCommand {
         public AddDevice {
@@ -351,7 +352,9 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Routes devices through the gateway with which they shook hands last; only the fabric itself asks for it. */
+    /**
+     * Routes devices through the gateway of their most recent handshake. Only the system actor submits this command.
+     */
     record MoveDevices(NodeId gateway, List<NodeId> devices) implements InternalCommand {
         public MoveDevices {
             Objects.requireNonNull(gateway);
@@ -360,8 +363,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Sets the nodes with a tag apart, in one decision: the topology becomes that of hubs, and the access policy gets a
-     * rule by which those nodes reach each other. Does nothing that is so already.
+     * Atomically makes the nodes with a tag a tenant: switches to the hub topology and adds an ACL rule that lets those
+     * nodes reach each other. Idempotent.
      */
     record AddTenant(String tag) implements InternalCommand {
         public AddTenant {
@@ -369,7 +372,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Lets the spokes use other hubs than this one, or this one again. */
+    /** Sets whether spokes avoid a hub and use other hubs instead. */
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);

@@ -9,10 +9,10 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * The members, with the indexes that follow from them. Immutable; each change costs O(log n).
+ * The cluster's nodes, indexed by ID, name and public key. Immutable; each update is O(log n).
  *
- * @param keys node ids by every public key in use
- * @param routers the ids of nodes that others need for more than their own packets ({@link Node#isRouter})
+ * @param keys node IDs by public key
+ * @param routers the IDs of managers, hubs and subnet routers ({@link Node#isRouter})
  */
 public record NodeTable(
         TreePMap<NodeId, Node> byId,
@@ -28,16 +28,16 @@ public record NodeTable(
         return table;
     }
 
-    /** Returns the table with a node, in the place of the one with its id. */
+    /** Returns the table with the node added, replacing any node with the same ID. */
     NodeTable plus(Node node) {
         NodeId id = node.id();
-        Node before = byId.get(id);
-        NodeTable rest = before == null ? this : minus(before);
+        Node existing = byId.get(id);
+        NodeTable base = existing == null ? this : minus(existing);
         return new NodeTable(
                 byId.plus(id, node),
-                rest.names.plus(node.name(), id),
-                rest.keys.plus(node.keys().main(), id).plus(node.keys().spare(), id),
-                node.isRouter() ? routers.plus(id) : rest.routers);
+                base.names.plus(node.name(), id),
+                base.keys.plus(node.keys().main(), id).plus(node.keys().spare(), id),
+                node.isRouter() ? routers.plus(id) : base.routers);
     }
 
     NodeTable minus(Node node) {

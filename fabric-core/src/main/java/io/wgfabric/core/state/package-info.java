@@ -1,6 +1,6 @@
 /**
- * The pure machine: state and envelope in, state and outcome out. No clock, no random, no I/O, no thread; what every
- * manager must agree on is decided here and nowhere else.
+ * The deterministic state machine and its command handlers. Everything on which managers must agree is decided here,
+ * without clocks, randomness, I/O or threads.
  */
 @NullMarked
 package io.wgfabric.core.state;

@@ -13,9 +13,9 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.Commands;
-import io.wgfabric.core.state.State;
-import io.wgfabric.core.state.States;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.TestStateMachine;
+import io.wgfabric.core.state.TestStates;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -28,11 +28,11 @@ class BackupTest {
     private static final Instant NOW = Instant.parse("2026-02-03T04:05:06Z");
 
     private final Sealer sealer = new Sealer(Sealer.generateKey());
-    private final State state = state();
+    private final FabricState state = state();
     private final byte[] file = Backup.seal(state, sealer, NOW);
 
-    private static State state() {
-        Commands commands = Commands.bootstrapped("10.0.0.0/24");
+    private static FabricState state() {
+        TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
         TokenId token = commands.token(1, Role.PEER, 0);
         commands.join(token, 1).orThrow();
         commands.join(token, 2).orThrow();
@@ -113,8 +113,8 @@ class BackupTest {
     @Test
     void rejectsBrokenAuditChain() {
         AuditChain audit = state.audit();
-        AuditChain gap = new AuditChain(audit.entries().minus(2L), audit.count(), audit.last());
-        State broken = States.with(state, Objects.requireNonNull(state.cluster()), gap);
+        AuditChain gap = new AuditChain(audit.entries().minus(2L), audit.count(), audit.lastHash());
+        FabricState broken = TestStates.with(state, Objects.requireNonNull(state.cluster()), gap);
 
         assertTrue(restoreError(Backup.seal(broken, sealer, NOW)).contains("audit chain"));
     }
@@ -124,7 +124,7 @@ class BackupTest {
         Cluster c = Objects.requireNonNull(state.cluster());
         Cluster newer = new Cluster(c.id(), c.epoch(), 99, c.pools(), c.caCertificate(), c.created());
 
-        assertTrue(restoreError(Backup.seal(States.with(state, newer, state.audit()), sealer, NOW))
+        assertTrue(restoreError(Backup.seal(TestStates.with(state, newer, state.audit()), sealer, NOW))
                 .contains("level 99"));
     }
 

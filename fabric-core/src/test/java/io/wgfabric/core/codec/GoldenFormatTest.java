@@ -13,11 +13,11 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.GoldenStates;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.State;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ class GoldenFormatTest {
     }
 
     static Stream<String> snapshotNames() {
-        return GoldenState.all().keySet().stream();
+        return GoldenStates.all().keySet().stream();
     }
 
     static Stream<String> netmapNames() {
@@ -63,7 +63,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("commandNames")
     void commandMatchesGoldenFile(String name) {
-        Envelope value = GoldenValues.envelope(value(GoldenValues.commands(), name));
+        CommandEnvelope value = GoldenValues.envelope(value(GoldenValues.commands(), name));
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeEnvelope(GoldenFiles.read("command/" + name, encoded)));
         GoldenFiles.check("command/" + name, encoded);
@@ -90,7 +90,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotMatchesGoldenFile(String name) {
-        State value = value(GoldenState.all(), name);
+        FabricState value = value(GoldenStates.all(), name);
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded)));
         GoldenFiles.check("snapshot/" + name, encoded);
@@ -99,11 +99,11 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotAuditChainVerifies(String name) {
-        byte[] encoded = StateCodec.encode(value(GoldenState.all(), name));
+        byte[] encoded = StateCodec.encode(value(GoldenStates.all(), name));
         Bytes previousHash = Bytes.of(new byte[32]);
         for (var entry : StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded))
                 .auditEntries()) {
-            assertTrue(AuditChain.verifies(previousHash, entry), "the hash of entry " + entry.number());
+            assertTrue(AuditChain.verify(previousHash, entry), "the hash of entry " + entry.number());
             previousHash = entry.hash();
         }
     }
@@ -198,7 +198,7 @@ class GoldenFormatTest {
         coverage.visit(GoldenValues.envelopeWithProposer());
         GoldenValues.outcomes().values().forEach(coverage::visit);
         coverage.visit(GoldenValues.netmaps());
-        coverage.visit(GoldenState.all());
+        coverage.visit(GoldenStates.all());
         assertEquals(List.of(), coverage.missing());
     }
 

@@ -43,11 +43,11 @@ import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.Commands;
-import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.TestStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -121,7 +121,7 @@ public final class GoldenValues {
             new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
 
     public static final GatewaySettings GATEWAYS =
-            new GatewaySettings(Commands.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
+            new GatewaySettings(TestStateMachine.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
 
     private GoldenValues() {}
 
@@ -263,7 +263,7 @@ public final class GoldenValues {
         DeviceSpec device = new DeviceSpec(
                 NodeId.of(9),
                 new NodeName("shop-7"),
-                Commands.key(9),
+                TestStateMachine.key(9),
                 List.of(Address.parse("10.8.0.2")),
                 new TreeSet<>(List.of("shop")),
                 List.of(site),
@@ -311,17 +311,17 @@ public final class GoldenValues {
     }
 
     /** Wraps a command in an envelope, as stored in the log. */
-    static Envelope envelope(Command command) {
-        return new Envelope(
+    static CommandEnvelope envelope(Command command) {
+        return new CommandEnvelope(
                 TIME,
                 new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7"),
                 new RequestId("Req.1:2_3-4"),
                 command,
-                CommandRegistry.requiredLevel(command) < Levels.AGREED_TIME ? null : LATER);
+                CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
     }
 
     /** Returns an envelope that names its proposer, as stored from feature level 4 on. */
-    static Envelope envelopeWithProposer() {
+    static CommandEnvelope envelopeWithProposer() {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
 

@@ -14,7 +14,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CaCertificate;
-import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.GoldenStates;
 import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.Heartbeat;
@@ -44,7 +44,7 @@ class RecordCodecTest {
         List<Object> values = new ArrayList<>();
         values.addAll(GoldenValues.netmaps().values());
         values.addAll(GoldenValues.deltas().values());
-        GoldenState.all().values().forEach(state -> values.addAll(state.nodes().values()));
+        GoldenStates.all().values().forEach(state -> values.addAll(state.nodes().values()));
         PresharedKeyRequest.Pair pair =
                 new PresharedKeyRequest.Pair(1, GoldenValues.key(1), GoldenValues.NODE, GoldenValues.key(2));
         values.add(new JoinRequest(

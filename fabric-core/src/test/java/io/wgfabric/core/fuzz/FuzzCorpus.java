@@ -20,7 +20,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.replica.OfflineReplica;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.TestStateMachine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ record FuzzCorpus(
         Bytes netmap,
         Bytes delta) {
     /** The creation time of all corpus entries. */
-    static final Instant TIME = Commands.START;
+    static final Instant TIME = TestStateMachine.START;
 
     static final ClusterId CLUSTER = ClusterId.of(1);
 

@@ -47,13 +47,13 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.replica.OfflineReplica;
-import io.wgfabric.core.state.Commands;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.GoldenState;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FabricStateMachine;
+import io.wgfabric.core.state.GoldenStates;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Machine;
-import io.wgfabric.core.state.State;
-import io.wgfabric.core.state.States;
+import io.wgfabric.core.state.TestStateMachine;
+import io.wgfabric.core.state.TestStates;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
@@ -81,7 +81,7 @@ final class FuzzTargets {
 
     private final FuzzCorpus corpus = FuzzCorpus.read();
     private final X509Certificate ca = Certificates.decode(corpus.authority());
-    private final State state = state();
+    private final FabricState state = state();
 
     static List<FuzzTarget> all() {
         FuzzTargets targets = new FuzzTargets();
@@ -115,30 +115,32 @@ final class FuzzTargets {
     }
 
     /** Returns a cluster with managers, peers, tokens for both roles, one rotating node and one quarantined node. */
-    static State state() {
+    static FabricState state() {
         return populatedCluster().state;
     }
 
     /** Returns the same cluster after one node was released from quarantine and another was removed. */
-    static State laterState() {
-        Commands commands = populatedCluster();
-        commands.apply(Commands.SYSTEM, new Command.ReleaseNode(NodeId.of(4))).orThrow();
-        commands.apply(Commands.SYSTEM, new Command.RemoveNode(NodeId.of(2), "gone"))
+    static FabricState laterState() {
+        TestStateMachine commands = populatedCluster();
+        commands.apply(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(4)))
+                .orThrow();
+        commands.apply(TestStateMachine.SYSTEM, new Command.RemoveNode(NodeId.of(2), "gone"))
                 .orThrow();
         return commands.state;
     }
 
-    private static Commands populatedCluster() {
-        Commands commands = Commands.bootstrapped("10.0.0.0/24", "fd00::/64");
+    private static TestStateMachine populatedCluster() {
+        TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
         TokenId peers = commands.token(1, Role.PEER, 0);
         TokenId managers = commands.token(2, Role.MGMT, 3);
         commands.join(managers, 1, Role.MGMT).orThrow();
         commands.join(managers, 2, Role.MGMT).orThrow();
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
-        commands.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(2));
-        commands.apply(Commands.SYSTEM, new Command.RotateNodeKey(NodeId.of(3))).orThrow();
-        commands.apply(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(4), "lost"))
+        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(2));
+        commands.apply(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NodeId.of(3)))
+                .orThrow();
+        commands.apply(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(4), "lost"))
                 .orThrow();
         return commands;
     }
@@ -258,7 +260,7 @@ final class FuzzTargets {
                 new String(corpus.token().toArray(), StandardCharsets.UTF_8),
                 Role.PEER,
                 new NodeName("peer-1"),
-                Commands.keys(7),
+                TestStateMachine.keys(7),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("fd00::1")), 51820, 51821),
                 null,
                 corpus.request());
@@ -320,23 +322,25 @@ final class FuzzTargets {
         List<byte[]> envelopes = golden("command");
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
         List<Command> commands = List.of(
-                new Commands().createToken(7, Role.PEER, 1),
-                new Commands().createTokenFor(8, Address.parse("10.0.0.77")),
+                new TestStateMachine().createToken(7, Role.PEER, 1),
+                new TestStateMachine().createTokenWithAddress(8, Address.parse("10.0.0.77")),
                 new Command.RevokeToken(TokenId.of(1), true),
-                Commands.joinNode(TokenId.of(1), 9, Role.PEER),
-                Commands.joinNode(TokenId.of(2), 10, Role.MGMT),
+                TestStateMachine.joinNode(TokenId.of(1), 9, Role.PEER),
+                TestStateMachine.joinNode(TokenId.of(2), 10, Role.MGMT),
                 new InternalCommand.UpdateNode(NodeId.of(3), endpoints, null),
                 new Command.RemoveNode(NodeId.of(2), "gone"),
                 new Command.QuarantineNode(NodeId.of(3), "lost"),
                 new Command.ReleaseNode(NodeId.of(4)),
                 new Command.RotateNodeKey(NodeId.of(1)),
-                new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, Commands.key(77)),
+                new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
                 new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
             boolean join = command instanceof InternalCommand.JoinNode;
-            Actor actor = join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : Commands.SYSTEM;
-            envelopes.add(StateCodec.encode(new Envelope(Commands.START, actor, new RequestId("fuzz"), command)));
+            Actor actor =
+                    join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : TestStateMachine.SYSTEM;
+            envelopes.add(StateCodec.encode(
+                    new CommandEnvelope(TestStateMachine.START, actor, new RequestId("fuzz"), command)));
         }
         return envelopes;
     }
@@ -346,15 +350,16 @@ final class FuzzTargets {
      * table.
      */
     private boolean acceptsEnvelope(byte[] input) {
-        Envelope envelope;
+        CommandEnvelope envelope;
         try {
             envelope = StateCodec.decodeEnvelope(input);
         } catch (CodecException e) {
             return false;
         }
-        Machine.Result result = Machine.apply(state, envelope, StateCodec.fingerprint(envelope));
+        FabricStateMachine.ApplyResult result =
+                FabricStateMachine.apply(state, envelope, StateCodec.fingerprint(envelope));
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
-        State after = result.state();
+        FabricState after = result.state();
         if (result.outcome() instanceof Outcome.Rejected) {
             assertOnlyBookkeepingChanged(after);
             return false;
@@ -364,8 +369,8 @@ final class FuzzTargets {
         return true;
     }
 
-    private void assertOnlyBookkeepingChanged(State after) {
-        assertEquals(state, States.asIfUnasked(after, state));
+    private void assertOnlyBookkeepingChanged(FabricState after) {
+        assertEquals(state, TestStates.withoutBookkeeping(after, state));
         assertSame(state.nodes(), after.nodes());
     }
 
@@ -380,8 +385,8 @@ final class FuzzTargets {
 
     private static List<byte[]> snapshots() {
         return List.of(
-                StateCodec.encode(GoldenState.state()),
-                StateCodec.encode(GoldenState.sealed()),
+                StateCodec.encode(GoldenStates.baseState()),
+                StateCodec.encode(GoldenStates.withRotatedSealingKey()),
                 StateCodec.encode(state()));
     }
 
@@ -425,7 +430,7 @@ final class FuzzTargets {
                 utf8("fd00::/64"),
                 utf8("[fd00::1]:51820"),
                 utf8("192.0.2.1:51820"),
-                utf8(Commands.key(5).toString()),
+                utf8(TestStateMachine.key(5).toString()),
                 utf8(NodeId.of(77).text()),
                 utf8(TokenId.of(77).text()),
                 utf8("peer"),

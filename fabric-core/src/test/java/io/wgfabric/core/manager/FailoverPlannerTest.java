@@ -21,9 +21,9 @@ import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatAnswer;
@@ -50,7 +50,7 @@ class FailoverPlannerTest {
     private static final Prefix SITE = Prefix.parse("192.168.7.0/24");
     private static final Endpoint PHONE_ENDPOINT = Endpoint.parse("203.0.113.9:40000");
 
-    private Instant now = Commands.START;
+    private Instant now = TestStateMachine.START;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), () -> now);
     private final PresenceTracker presence = new PresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
@@ -59,12 +59,12 @@ class FailoverPlannerTest {
 
     @BeforeEach
     void bootstrap() {
-        submit(Commands.bootstrap(POOL.toString()));
-        submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
-        submit(new Commands().createToken(1, Role.PEER, 2));
+        submit(TestStateMachine.bootstrap(POOL.toString()));
+        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
+        submit(new TestStateMachine().createToken(1, Role.PEER, 2));
         for (int number = 1; number <= 2; number++) {
             NodeId node = NodeId.of(number);
-            submit(Commands.joinNode(TokenId.of(1), number, Role.PEER));
+            submit(TestStateMachine.joinNode(TokenId.of(1), number, Role.PEER));
             submit(new InternalCommand.OfferRoutes(node, List.of(POOL, SITE)));
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
@@ -72,7 +72,7 @@ class FailoverPlannerTest {
         DeviceSpec phone = new DeviceSpec(
                 PHONE,
                 new NodeName("phone"),
-                Commands.key(9),
+                TestStateMachine.key(9),
                 List.of(),
                 new TreeSet<>(),
                 List.of(),
@@ -80,7 +80,7 @@ class FailoverPlannerTest {
                 null,
                 null);
         submit(new InternalCommand.SetGateways(
-                new GatewaySettings(Commands.key(8), "vpn", 51_822, List.of()),
+                new GatewaySettings(TestStateMachine.key(8), "vpn", 51_822, List.of()),
                 List.of(FIRST, SECOND),
                 fabric.view().sealingKeyState().generation(),
                 Bytes.parseHex("01"),
@@ -96,7 +96,7 @@ class FailoverPlannerTest {
     }
 
     private void submit(Command command) {
-        fabric.submit(Commands.SYSTEM, new RequestId("r" + requests++), command)
+        fabric.submit(TestStateMachine.SYSTEM, new RequestId("r" + requests++), command)
                 .toCompletableFuture()
                 .join()
                 .orThrow();
@@ -221,8 +221,8 @@ class FailoverPlannerTest {
     @Test
     void bypassesSilentHubWhileAnotherIsOnline() {
         NodeId third = NodeId.of(3);
-        submit(new Commands().createToken(2, Role.PEER, 1));
-        submit(Commands.joinNode(TokenId.of(2), 3, Role.PEER));
+        submit(new TestStateMachine().createToken(2, Role.PEER, 1));
+        submit(TestStateMachine.joinNode(TokenId.of(2), 3, Role.PEER));
         submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
         submit(new Command.SetHub(third, true));
         submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));

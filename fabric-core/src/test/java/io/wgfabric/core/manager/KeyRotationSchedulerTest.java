@@ -14,9 +14,9 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.StateView;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,13 +29,13 @@ class KeyRotationSchedulerTest {
     private static final int NODES = KeyRotationScheduler.NODES_PER_ROTATION * 2;
     private static final int BATCH_SIZE = 3;
 
-    private final Commands commands = Commands.bootstrapped("10.0.0.0/24");
-    private final PresenceTracker presence = new PresenceTracker(() -> Commands.START);
+    private final TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
+    private final PresenceTracker presence = new PresenceTracker(() -> TestStateMachine.START);
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach
     void joinNodesSequentially() {
-        commands.apply(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST))
+        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
                 .orThrow();
         TokenId token = commands.token(1, Role.PEER, 0);
         for (long node = NODES; node >= 1; node--) {
@@ -43,7 +43,7 @@ class KeyRotationSchedulerTest {
             commands.join(token, node).orThrow();
             presence.recordHeartbeat(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         }
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)))
+        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)))
                 .orThrow();
     }
 
@@ -78,7 +78,8 @@ class KeyRotationSchedulerTest {
     @Test
     void selectsNothingWhileRotationIsInProgress() {
         Instant now = commands.now.plus(MONTH).plus(MONTH);
-        commands.apply(Commands.SYSTEM, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
+        commands.apply(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NodeId.of(1)))
+                .orThrow();
         assertEquals(List.of(), due(now));
     }
 
@@ -88,7 +89,7 @@ class KeyRotationSchedulerTest {
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
         presence.recordHeartbeat(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-        commands.apply(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(NODES), "lost"))
+        commands.apply(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(NODES), "lost"))
                 .orThrow();
         assertEquals(List.of(), due(now));
     }
@@ -116,24 +117,24 @@ class KeyRotationSchedulerTest {
     /** The retry delay does not apply to an attempt that was made for another PSK generation. */
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
+        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
         scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
-        commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
+        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
                 .orThrow();
         List<NodeId> due = due(commands.now);
         assertEquals(BATCH_SIZE, due.size());
         assertEquals(NodeId.of(NODES), due.get(0));
         scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
         assertFalse(due(commands.now).contains(NodeId.of(NODES)));
-        commands.apply(Commands.SYSTEM, new InternalCommand.SetPresharedKeys(1, 0, null))
+        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.SetPresharedKeys(1, 0, null))
                 .orThrow();
         assertEquals(List.of(), due(commands.now));
     }
 
     @Test
     void selectsNothingWithoutRotationInterval() {
-        commands.apply(Commands.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
+        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
                 .orThrow();
         assertEquals(List.of(), due(commands.now.plus(Duration.ofDays(3650))));
     }

@@ -25,9 +25,9 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.Heartbeat;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -51,7 +51,7 @@ class LeaderControllerNodesTest {
     private static final NodeId NODE = NodeId.of(1);
     private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
 
-    private Instant now = Commands.START;
+    private Instant now = TestStateMachine.START;
     private boolean isLeader = true;
     private final InstantSource clock = () -> now;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), clock);
@@ -88,8 +88,8 @@ class LeaderControllerNodesTest {
 
     @BeforeEach
     void bootstrap() {
-        submit(Commands.SYSTEM, Commands.bootstrap("10.0.0.0/24"));
-        submit(Commands.SYSTEM, new InternalCommand.RaiseLevel(Levels.NEWEST));
+        submit(TestStateMachine.SYSTEM, TestStateMachine.bootstrap("10.0.0.0/24"));
+        submit(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         controller.tick();
     }
 
@@ -101,10 +101,10 @@ class LeaderControllerNodesTest {
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
         submit(
-                Commands.SYSTEM,
+                TestStateMachine.SYSTEM,
                 new InternalCommand.CreateToken(
                         token, Role.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
-        submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), Commands.joinNode(token, 1, Role.PEER));
+        submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), TestStateMachine.joinNode(token, 1, Role.PEER));
     }
 
     private void heartbeat() {
@@ -196,10 +196,10 @@ class LeaderControllerNodesTest {
     void gracePeriodStartsAfterQuarantineRelease() {
         joinEphemeral(null);
         heartbeat();
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd"));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd"));
         advance(GRACE.multipliedBy(2));
         assertTrue(isMember());
-        submit(Commands.SYSTEM, new Command.ReleaseNode(NODE));
+        submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NODE));
         advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
@@ -209,7 +209,7 @@ class LeaderControllerNodesTest {
     @Test
     void endsExpiredQuarantine() {
         joinEphemeral(null);
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
         advance(Duration.ofHours(2).minusSeconds(1));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
         advance(Duration.ofSeconds(1));
@@ -230,7 +230,7 @@ class LeaderControllerNodesTest {
     @Test
     void doesNotResubmitPendingQuarantineEnd() {
         joinEphemeral(null);
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         now = now.plus(Duration.ofMinutes(1));
         List<CompletableFuture<Outcome>> submissions = new ArrayList<>();
         Fabric slowFabric = (Fabric) Proxy.newProxyInstance(
@@ -245,7 +245,7 @@ class LeaderControllerNodesTest {
                 });
         LeaderController slowController = new LeaderController(slowFabric, log(), presence, clock);
         slowController.tick();
-        submit(Commands.SYSTEM, new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
+        submit(TestStateMachine.SYSTEM, new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
         slowController.tick();
         assertEquals(1, submissions.size());
 
@@ -257,7 +257,7 @@ class LeaderControllerNodesTest {
     @Test
     void followerDoesNotEndQuarantine() {
         joinEphemeral(null);
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         isLeader = false;
         advance(Duration.ofMinutes(2));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
@@ -268,9 +268,11 @@ class LeaderControllerNodesTest {
 
     private void join(int nodes) {
         TokenId token = TokenId.of(1);
-        submit(Commands.SYSTEM, new Commands().createToken(1, Role.PEER, nodes));
+        submit(TestStateMachine.SYSTEM, new TestStateMachine().createToken(1, Role.PEER, nodes));
         for (int node = 1; node <= nodes; node++) {
-            submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), Commands.joinNode(token, node, Role.PEER));
+            submit(
+                    new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                    TestStateMachine.joinNode(token, node, Role.PEER));
         }
     }
 
@@ -308,10 +310,10 @@ class LeaderControllerNodesTest {
         NodeId silent = NodeId.of(3);
         join(3);
         reportConverged(List.of(), NODE, online, silent);
-        submit(Commands.SYSTEM, new Command.RotateNodeKey(NODE));
+        submit(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NODE));
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
-                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, Commands.key(9)));
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
         Duration elapsed = Duration.ZERO;
         while (elapsed.compareTo(LeaderController.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {

@@ -12,10 +12,10 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.TestStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -29,7 +29,7 @@ class LeaderControllerSigningKeysTest {
     private static final Bytes ANY = Bytes.of(new byte[] {1});
     private static final Duration ONE_MILLI = Duration.ofMillis(1);
 
-    private Instant now = Commands.START;
+    private Instant now = TestStateMachine.START;
     private final InstantSource clock = () -> now;
     private final InProcessLog log = new InProcessLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
@@ -37,7 +37,7 @@ class LeaderControllerSigningKeysTest {
     private int requests;
 
     private void submit(Command command) {
-        fabric.submit(Commands.SYSTEM, new RequestId("r" + requests++), command)
+        fabric.submit(TestStateMachine.SYSTEM, new RequestId("r" + requests++), command)
                 .toCompletableFuture()
                 .join()
                 .orThrow();
@@ -45,8 +45,8 @@ class LeaderControllerSigningKeysTest {
 
     @BeforeEach
     void bootstrap() {
-        submit(Commands.bootstrap("10.0.0.0/24"));
-        submit(new InternalCommand.RaiseLevel(Levels.NEWEST));
+        submit(TestStateMachine.bootstrap("10.0.0.0/24"));
+        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
     }
 
     @AfterEach

@@ -13,7 +13,7 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Commands;
+import io.wgfabric.core.state.TestStateMachine;
 import java.lang.reflect.Proxy;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the leader controller keeps the Raft voters in sync with the cluster's managers. */
 class LeaderControllerVotersTest {
-    private static final InstantSource CLOCK = InstantSource.fixed(Commands.START);
+    private static final InstantSource CLOCK = InstantSource.fixed(TestStateMachine.START);
     private static final String M1 = NodeId.of(1).text();
     private static final String M2 = NodeId.of(2).text();
     private static final String M3 = NodeId.of(3).text();
@@ -65,13 +65,13 @@ class LeaderControllerVotersTest {
 
     @BeforeEach
     void bootstrap() {
-        submit(Commands.SYSTEM, Commands.bootstrap("10.0.0.0/24"));
+        submit(TestStateMachine.SYSTEM, TestStateMachine.bootstrap("10.0.0.0/24"));
         TokenId token = TokenId.of(1);
-        submit(Commands.SYSTEM, new Commands().createToken(1, Role.MGMT, 3));
+        submit(TestStateMachine.SYSTEM, new TestStateMachine().createToken(1, Role.MGMT, 3));
         for (int manager = 1; manager <= 3; manager++) {
             submit(
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                    Commands.joinNode(token, manager, Role.MGMT));
+                    TestStateMachine.joinNode(token, manager, Role.MGMT));
         }
     }
 
@@ -84,13 +84,13 @@ class LeaderControllerVotersTest {
     void quarantinedManagerLosesVoteUntilReleased() {
         controller.tick();
         assertEquals(List.of(), changes);
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
         controller.tick();
         assertEquals(List.of("removeVoter " + M3), changes);
         voters.remove(M3);
         controller.tick();
         assertEquals(1, changes.size(), "nobody is quarantined and joins");
-        submit(Commands.SYSTEM, new Command.ReleaseNode(NodeId.of(3)));
+        submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(3)));
         controller.tick();
         assertEquals("addVoter " + M3, changes.get(1));
     }
@@ -98,7 +98,7 @@ class LeaderControllerVotersTest {
     @Test
     void quarantinedManagerKeepsVoteWhileNeededForQuorum() {
         connected.remove(M2);
-        submit(Commands.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
         controller.tick();
         assertEquals(List.of(), changes);
         connected.add(M2);
@@ -109,7 +109,7 @@ class LeaderControllerVotersTest {
     @Test
     void removedManagerAlwaysLosesVote() {
         connected.remove(M2);
-        submit(Commands.SYSTEM, new Command.RemoveNode(NodeId.of(3), "test"));
+        submit(TestStateMachine.SYSTEM, new Command.RemoveNode(NodeId.of(3), "test"));
         controller.tick();
         assertEquals(List.of("removeVoter " + M3), changes);
     }

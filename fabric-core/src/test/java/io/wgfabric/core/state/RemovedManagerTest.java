@@ -12,39 +12,39 @@ import io.wgfabric.core.codec.StateCodec;
 import org.junit.jupiter.api.Test;
 
 class RemovedManagerTest {
-    private final Commands commands = Commands.bootstrapped("10.0.0.0/16");
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/16");
 
     private void join(long node, Role role) {
-        commands.join(commands.token(node, role, 1), node, role).orThrow();
+        machine.join(machine.token(node, role, 1), node, role).orThrow();
     }
 
     private void joinAndRemove(long node, Role role) {
         join(node, role);
-        commands.apply(Commands.SYSTEM, new Command.RemoveNode(NodeId.of(node), "test"))
+        machine.apply(TestStateMachine.SYSTEM, new Command.RemoveNode(NodeId.of(node), "test"))
                 .orThrow();
     }
 
     @Test
-    void managerThatWasRemoved_isKnownAsSuch_alsoAfterASnapshot() {
+    void snapshotPreservesRemovedManagers() {
         join(1, Role.MGMT);
         joinAndRemove(2, Role.MGMT);
         joinAndRemove(3, Role.PEER);
-        State restored = StateCodec.decodeState(StateCodec.encode(commands.state));
-        assertEquals(commands.state, restored);
+        FabricState restored = StateCodec.decodeState(StateCodec.encode(machine.state));
+        assertEquals(machine.state, restored);
         assertTrue(restored.removed().managers().containsKey(NodeId.of(2)));
         assertFalse(restored.removed().managers().containsKey(NodeId.of(1)));
         assertFalse(restored.removed().managers().containsKey(NodeId.of(3)), "a peer never replicated");
     }
 
     @Test
-    void oldestRemovedManagersMakeRoom() {
+    void evictsOldestRemovedManagerAtLimit() {
         join(1, Role.MGMT);
         for (int i = 0; i <= Limits.MAX_REMOVED_MANAGERS; i++) {
             joinAndRemove(10 + i, Role.MGMT);
         }
         assertEquals(
-                Limits.MAX_REMOVED_MANAGERS, commands.state.removed().managers().size());
-        assertFalse(commands.state.removed().managers().containsKey(NodeId.of(10)));
-        assertTrue(commands.state.removed().managers().containsKey(NodeId.of(11)));
+                Limits.MAX_REMOVED_MANAGERS, machine.state.removed().managers().size());
+        assertFalse(machine.state.removed().managers().containsKey(NodeId.of(10)));
+        assertTrue(machine.state.removed().managers().containsKey(NodeId.of(11)));
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.wire.ProblemType;
 import java.util.concurrent.Semaphore;
 
@@ -24,7 +24,7 @@ final class BackupRoute {
         answers.laterBytes(exchange, core.fabric().freshState(), this::seal, free::release);
     }
 
-    private byte[] seal(State state) {
+    private byte[] seal(FabricState state) {
         return core.keyring().backup(state, core.clock().instant());
     }
 }

@@ -15,7 +15,7 @@ import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.core.wire.Replies.AuditPage;
 import io.wgfabric.core.wire.Replies.Health;
@@ -133,7 +133,9 @@ final class StatusRoutes {
                 role(node, log),
                 node.services() == null ? "" : node.services().api(),
                 NodeRows.status(node, core.presence()),
-                node.services() == null ? Levels.FIRST : node.services().maxFeatureLevel());
+                node.services() == null
+                        ? FeatureLevels.INITIAL
+                        : node.services().maxFeatureLevel());
     }
 
     private String role(Node node, LogStatus log) {
@@ -261,7 +263,8 @@ final class StatusRoutes {
         int from = (int) Math.max(0, Math.min(shown.size(), wanted));
         List<AuditEntry> items = shown.subList(from, Math.min(shown.size(), from + limit));
         int previous = from - 1 + (whole ? 0 : 1);
-        Bytes before = previous < 0 ? AuditChain.START : all.get(previous).hash();
+        Bytes before =
+                previous < 0 ? AuditChain.INITIAL_HASH : all.get(previous).hash();
         long next = items.isEmpty()
                 ? Math.max(after, 0)
                 : items.get(items.size() - 1).number();

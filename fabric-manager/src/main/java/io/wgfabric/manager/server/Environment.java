@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Consumer;
@@ -32,7 +32,7 @@ public record Environment(
                 mesh,
                 clock,
                 progress,
-                Levels.NEWEST,
+                FeatureLevels.LATEST,
                 Passphrase.NONE,
                 CertificateAuthority.NODE_CERT_LIFETIME);
     }

@@ -11,9 +11,9 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
-import io.wgfabric.core.state.Levels;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -84,7 +84,7 @@ final class Founding {
     void decide(ReplicatedFabric fabric, NodeStore node, Settings settings, Reachable reachable) throws IOException {
         Decisions.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         manager.join(fabric, ACTOR, node, settings, reachable);
-        if (reachable.services().maxFeatureLevel() > Levels.FIRST) {
+        if (reachable.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
             Decisions.submit(
                     fabric,
                     ACTOR,

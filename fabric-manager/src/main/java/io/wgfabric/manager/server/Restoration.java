@@ -5,7 +5,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +63,7 @@ final class Restoration {
 
     /** Returns whether the agreed time is known, or cannot be: managers of older levels tell no time. */
     private static boolean knowsTheTime(ReplicatedFabric fabric) {
-        return fabric.view().cluster().orElseThrow().level() < Levels.AGREED_TIME
+        return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
                 || fabric.clock().clusterTime().isPresent();
     }
 

@@ -12,8 +12,8 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
-import io.wgfabric.core.state.State;
 import io.wgfabric.jgroups.StoppedLog;
 import io.wgfabric.manager.server.DataFolder.Epoch;
 import java.io.IOException;
@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Restore {
     private final Backup.Header header;
-    private final State state;
+    private final FabricState state;
     private final Sealer sealer;
     private final byte[] sealingKey;
 
-    private Restore(Backup.Header header, State state, byte[] sealingKey) {
+    private Restore(Backup.Header header, FabricState state, byte[] sealingKey) {
         this.header = header;
         this.state = state;
         this.sealingKey = sealingKey;

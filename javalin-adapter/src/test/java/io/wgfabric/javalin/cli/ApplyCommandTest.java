@@ -18,7 +18,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.Bodies;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -61,7 +61,7 @@ class ApplyCommandTest {
 
     private FabricServer found(String name) throws IOException {
         FabricServer manager = clusters.init(name);
-        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == Levels.NEWEST);
+        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
         return manager;
     }
 

@@ -8,7 +8,7 @@ import io.wgfabric.agent.Join;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.OperatorFile;
 import io.wgfabric.manager.server.TestCluster;
@@ -92,7 +92,7 @@ class PolicyCommandTest {
             FabricServer manager = cluster.init("m1");
             join(manager, "app-1");
             join(manager, "db-1");
-            await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == Levels.NEWEST);
+            await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
             assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("open: there is no"));
 
             assertEquals("Node app-1 is named web-1 now.\n", run(0, "node", "rename", "app-1", "web-1"));

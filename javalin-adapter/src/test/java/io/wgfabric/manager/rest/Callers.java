@@ -10,8 +10,8 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpClient.Version;
@@ -96,7 +96,7 @@ final class Callers implements AutoCloseable {
         ManagerServices services = new ManagerServices(
                 "127.0.0.1:1",
                 "127.0.0.1:2",
-                Levels.NEWEST,
+                FeatureLevels.LATEST,
                 ManagerKey.generate().publicKey());
         manager.submit(new InternalCommand.UpdateNode(manager.core.self(), LoneManager.endpoints(), services));
     }

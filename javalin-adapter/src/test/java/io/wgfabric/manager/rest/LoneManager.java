@@ -40,8 +40,8 @@ import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.DriftDetector;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.NewToken;
@@ -115,8 +115,8 @@ final class LoneManager implements AutoCloseable {
                         new NodeName("m1"),
                         newKeys(),
                         endpoints(),
-                        new ManagerServices("127.0.0.1:1", "127.0.0.1:2", Levels.NEWEST, null)));
-        submit(fabric, new InternalCommand.RaiseLevel(Levels.NEWEST));
+                        new ManagerServices("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null)));
+        submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
@@ -283,7 +283,9 @@ final class LoneManager implements AutoCloseable {
                 name == null ? null : new NodeName(name),
                 newKeys(),
                 endpoints(),
-                role == Role.MGMT ? new ManagerServices("127.0.0.1:7443", "127.0.0.1:7800", Levels.NEWEST, null) : null,
+                role == Role.MGMT
+                        ? new ManagerServices("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
+                        : null,
                 Certificates.createCsr(tls));
     }
 

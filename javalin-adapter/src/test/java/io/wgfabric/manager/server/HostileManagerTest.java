@@ -13,8 +13,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FeatureLevels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class HostileManagerTest {
     }
 
     private static byte[] revoking(String request, String pretended) {
-        return StateCodec.encode(new Envelope(
+        return StateCodec.encode(new CommandEnvelope(
                 Instant.EPOCH,
                 Actor.system("test"),
                 new RequestId(request),
@@ -56,7 +56,7 @@ class HostileManagerTest {
             FabricServer first = cluster.init("m1");
             FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
             await().atMost(PATIENCE)
-                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == Levels.NEWEST);
+                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
             await().atMost(PATIENCE)
                     .until(() -> first.fabric().log().status().voters().size() == 2
                             && second.fabric().log().status().leader() != null);

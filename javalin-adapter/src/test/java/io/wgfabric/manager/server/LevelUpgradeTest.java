@@ -15,9 +15,9 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import io.wgfabric.javalin.cli.FabricCommand;
 import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.raft.Restored;
@@ -51,7 +51,7 @@ class LevelUpgradeTest {
     @SuppressWarnings("NullAway.Init")
     private TestCluster cluster;
 
-    private final Environment old = TestCluster.environment().withLevel(Levels.FIRST);
+    private final Environment old = TestCluster.environment().withLevel(FeatureLevels.INITIAL);
 
     @BeforeEach
     void prepare() {
@@ -72,12 +72,13 @@ class LevelUpgradeTest {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // This waits longer than a command can be in doubt; after that time the manager tells it again.
         await().atMost(ReplicatedFabric.TIMEOUT.multipliedBy(3))
-                .until(() -> Objects.requireNonNull(server.self().services()).maxFeatureLevel() == Levels.NEWEST);
+                .until(() ->
+                        Objects.requireNonNull(server.self().services()).maxFeatureLevel() == FeatureLevels.LATEST);
     }
 
     @Test
     void newClusterBeginsAtTheNewestLevel() throws Exception {
-        assertEquals(Levels.NEWEST, level(cluster.init("m1")));
+        assertEquals(FeatureLevels.LATEST, level(cluster.init("m1")));
     }
 
     @Test
@@ -86,10 +87,10 @@ class LevelUpgradeTest {
         String token = TestCluster.token(first, Role.MGMT, 4);
         List<FabricServer> servers =
                 new ArrayList<>(List.of(first, cluster.join("m2", token, old), cluster.join("m3", token, old)));
-        assertEquals(Levels.FIRST, level(first));
+        assertEquals(FeatureLevels.INITIAL, level(first));
 
         for (int i = 0; i < 3; i++) {
-            assertEquals(Levels.FIRST, level(servers.get(2)), "before the upgrade of m" + (i + 1));
+            assertEquals(FeatureLevels.INITIAL, level(servers.get(2)), "before the upgrade of m" + (i + 1));
             ControlException early = assertThrows(ControlException.class, this::rotateSealingKey);
             assertEquals("level-too-low", early.slug());
             assertTrue(String.valueOf(early.getMessage()).contains("m3"), early.getMessage());
@@ -100,7 +101,7 @@ class LevelUpgradeTest {
         }
 
         for (FabricServer server : servers) {
-            await().until(() -> level(server) == Levels.NEWEST);
+            await().until(() -> level(server) == FeatureLevels.LATEST);
         }
         rotateSealingKey();
         FabricServer any = servers.get(0);
@@ -141,7 +142,7 @@ class LevelUpgradeTest {
         FabricServer server = cluster.init("m1");
         Node self = server.self();
         ManagerServices services = Objects.requireNonNull(self.services());
-        assertEquals(Levels.NEWEST, services.maxFeatureLevel());
+        assertEquals(FeatureLevels.LATEST, services.maxFeatureLevel());
         server.close();
         NodeStore.Identity identity = new NodeStore(DataFolder.nodeFolder(cluster.data("m1"))).identity();
         appendUnknown(cluster.data("m1").resolve("raft"), identity.cluster() + "/" + identity.node());
@@ -161,7 +162,7 @@ class LevelUpgradeTest {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
             Restored restored = log.restored();
             Entry last = restored.entries().get(restored.entries().size() - 1);
-            byte[] known = StateCodec.encode(new Envelope(
+            byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Actor.system("newer"),
                     new io.wgfabric.api.RequestId("newer"),

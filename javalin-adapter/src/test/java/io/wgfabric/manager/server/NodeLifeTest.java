@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.javalin.cli.FabricCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -42,7 +42,7 @@ class NodeLifeTest {
         FabricServer server = cluster.init("m1");
         await().atMost(Duration.ofSeconds(30))
                 .until(() ->
-                        server.fabric().view().cluster().map(Cluster::level).orElse(0) == Levels.NEWEST);
+                        server.fabric().view().cluster().map(Cluster::level).orElse(0) == FeatureLevels.LATEST);
     }
 
     @AfterEach

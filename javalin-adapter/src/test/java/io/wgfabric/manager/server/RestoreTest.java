@@ -21,7 +21,7 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ class RestoreTest {
                 .carryOut(cluster.data(name), settings, "root", "the house burnt down", TestCluster.environment());
     }
 
-    private State backedUp() throws IOException {
+    private FabricState backedUp() throws IOException {
         byte[] key = SealingKeyFile.open(root.resolve("key"), Passphrase.NONE).sealingKey();
         return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new Sealer(key));
     }
@@ -114,7 +114,7 @@ class RestoreTest {
         Revision begins = restore("new", place);
         FabricServer restored = cluster.run("new");
 
-        State state = backedUp();
+        FabricState state = backedUp();
         assertEquals(then.digest(), OfflineReplica.viewOf(state).digest());
         assertEquals(then.revision().number() + 2, begins.number());
         assertContinues(state, view(restored));
@@ -135,7 +135,7 @@ class RestoreTest {
      * Asserts that the state has all of the backup except its managers, and two more audit entries, for the commands of
      * the restore.
      */
-    private static void assertContinues(State backup, FabricView now) {
+    private static void assertContinues(FabricState backup, FabricView now) {
         FabricView then = OfflineReplica.viewOf(backup);
         assertEquals(
                 then.nodes().stream().filter(node -> !node.isManager()).toList(),
@@ -149,8 +149,8 @@ class RestoreTest {
         assertEquals(
                 List.of("recover-cluster", "join-node"),
                 added.stream().map(AuditEntry::action).toList());
-        assertTrue(AuditChain.verifies(backup.audit().last(), added.get(0)));
-        assertTrue(AuditChain.verifies(added.get(0).hash(), added.get(1)));
+        assertTrue(AuditChain.verify(backup.audit().lastHash(), added.get(0)));
+        assertTrue(AuditChain.verify(added.get(0).hash(), added.get(1)));
         assertTrue(added.get(0).detail().endsWith("the house burnt down"));
         assertEquals(1, now.nodes().stream().filter(Node::isManager).count());
     }

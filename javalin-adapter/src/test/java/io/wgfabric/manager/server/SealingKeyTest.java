@@ -16,7 +16,7 @@ import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.SealingKeyRotation;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.javalin.cli.FabricCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -357,7 +357,7 @@ class SealingKeyTest {
         assertTrue(done.out().contains("generation 2"), done.out());
         String status = fabric("status", "--data", data).out();
         assertTrue(status.contains("Sealing key   generation 2"), status);
-        assertTrue(status.contains("Level         " + Levels.NEWEST + "\n"), status);
+        assertTrue(status.contains("Level         " + FeatureLevels.LATEST + "\n"), status);
 
         cluster.join("m2", TestCluster.token(server, Role.MGMT, 1));
         // The second manager has no operator's file, so it asks as itself.

@@ -21,8 +21,8 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import io.wgfabric.javalin.cli.FabricCommand;
 import io.wgfabric.javalin.http.RestServer;
 import java.io.IOException;
@@ -122,7 +122,7 @@ class WrongClockTest {
                     cluster.join("m2", TestCluster.token(first, Role.MGMT, 0), environment(InstantSource.system()));
             FabricServer third = cluster.join("m3", TestCluster.token(first, Role.MGMT, 0), environment(clock));
             await().atMost(PATIENCE)
-                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == Levels.NEWEST);
+                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
             NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.token(first, Role.PEER, 0))
                     .id();
             submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))

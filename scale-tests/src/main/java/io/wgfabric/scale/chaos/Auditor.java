@@ -91,7 +91,7 @@ final class Auditor {
             gaps++;
             before = null;
         }
-        if (before != null && !AuditChain.verifies(before, entry)) {
+        if (before != null && !AuditChain.verify(before, entry)) {
             ledger.violation("the audit chain of " + host + " breaks at entry " + entry.number()
                     + ": it does not follow from what others have shown before it");
         }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.core.state.Levels;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.Version;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -79,7 +79,7 @@ final class UpgradeTest {
             measure("all up", fabric.peers(), () -> {
                 replaceAndAwaitOthers(first, next);
                 fabric.nodes().stream().skip(1).forEach(node -> replace(node, next));
-                awaitAll(Version.text(), Levels.NEWEST);
+                awaitAll(Version.text(), FeatureLevels.LATEST);
             });
             // The backup has the old keys of this peer, so it is cut off until it has rotated once more.
             FabricNode rotated = fabric.peers().get(0);

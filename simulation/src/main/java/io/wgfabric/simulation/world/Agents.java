@@ -4,7 +4,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.StateView;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -50,7 +50,7 @@ final class Agents {
                 revision, number -> netmap(fabric.checker().at(number)));
     }
 
-    private static @Nullable Netmap netmap(State state) {
+    private static @Nullable Netmap netmap(FabricState state) {
         return Netmap.of(new StateView(state)).orElse(null);
     }
 
@@ -100,7 +100,7 @@ final class Agents {
         if (process == null) {
             return;
         }
-        State state = process.replica().state();
+        FabricState state = process.replica().state();
         Node node = state.nodes().get(agent.node());
         if (state.cluster() != null && (node == null || !node.isActive())) {
             agent.offerGone(node == null, state.revision());

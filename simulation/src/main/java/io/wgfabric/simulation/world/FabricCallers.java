@@ -8,9 +8,9 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -34,7 +34,7 @@ final class FabricCallers {
     private static final Duration PATIENCE = Duration.ofMillis(800);
 
     /** @param fingerprint the result of {@link StateCodec#fingerprint} */
-    record Decoded(Envelope envelope, Bytes fingerprint) {}
+    record Decoded(CommandEnvelope envelope, Bytes fingerprint) {}
 
     /** An intention of a caller. */
     private static final class Wish {
@@ -84,7 +84,7 @@ final class FabricCallers {
     /** Returns whether the state goes by agreed time, and no longer by the proposer's alone. */
     boolean goesByAgreedTime() {
         Cluster cluster = checker.newest().cluster();
-        return cluster != null && cluster.level() >= Levels.AGREED_TIME;
+        return cluster != null && cluster.level() >= FeatureLevels.CLUSTER_TIME;
     }
 
     /** Returns the highest revision that any caller was told. */
@@ -94,7 +94,7 @@ final class FabricCallers {
 
     Decoded decode(byte[] command) {
         return decoded.computeIfAbsent(ByteBuffer.wrap(command), bytes -> {
-            Envelope envelope = StateCodec.decodeEnvelope(command);
+            CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
             return new Decoded(envelope, StateCodec.fingerprint(envelope));
         });
     }
@@ -109,7 +109,7 @@ final class FabricCallers {
             Runnable acknowledged) {
         Wish wish = choose(dice);
         wish.tries++;
-        Envelope envelope = process.clock().stamp(wish.actor, wish.request, wish.command);
+        CommandEnvelope envelope = process.clock().stamp(wish.actor, wish.request, wish.command);
         waiting.computeIfAbsent(member.id(), id -> new ArrayList<>()).add(wish);
         CompletableFuture<byte[]> unused = process.requests()
                 .append(StateCodec.encode(envelope), PATIENCE)
@@ -141,11 +141,11 @@ final class FabricCallers {
         if (cluster == null) {
             return founding;
         }
-        if (cluster.level() < Levels.NEWEST) {
+        if (cluster.level() < FeatureLevels.LATEST) {
             return new Wish(
                     FabricCommands.SYSTEM,
                     new RequestId("r" + ++requests),
-                    new InternalCommand.RaiseLevel(Levels.NEWEST));
+                    new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         }
         if (!answered.isEmpty() && dice.nextInt(8) == 0) {
             return answered.get(dice.nextInt(answered.size())); // this caller has lost its answer

@@ -12,10 +12,10 @@ import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.Envelope;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Machine;
-import io.wgfabric.core.state.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -47,7 +47,7 @@ final class FabricChecker {
 
     private final InstantSource truth;
     private final BooleanSupplier single;
-    private final List<State> history = new ArrayList<>(List.of(State.empty()));
+    private final List<FabricState> history = new ArrayList<>(List.of(FabricState.empty()));
     private final Map<Long, Answer> byIndex = new HashMap<>();
     private final Map<Asked, Outcome> answers = new HashMap<>();
     private final Map<TokenId, Integer> joins = new HashMap<>();
@@ -63,11 +63,11 @@ final class FabricChecker {
     }
 
     /** Returns the newest state that any member has. */
-    State newest() {
+    FabricState newest() {
         return history.get(history.size() - 1);
     }
 
-    State at(long revision) {
+    FabricState at(long revision) {
         return history.get((int) revision);
     }
 
@@ -79,7 +79,7 @@ final class FabricChecker {
      * Checks a command that a member applied, and returns the answer. The first member that applies it sets the result
      * that the others must get.
      */
-    byte[] applied(long index, Envelope envelope, State before, Machine.Result result) {
+    byte[] applied(long index, CommandEnvelope envelope, FabricState before, FabricStateMachine.ApplyResult result) {
         Answer known = byIndex.get(index);
         if (known == null) {
             appliedFirst(envelope, before, result);
@@ -94,18 +94,18 @@ final class FabricChecker {
         return known.encoded();
     }
 
-    void restored(String member, State state) {
+    void restored(String member, FabricState state) {
         same(member, state);
     }
 
-    private void same(String member, State state) {
+    private void same(String member, FabricState state) {
         long revision = state.revision().number();
         if (revision >= history.size() || !at(revision).equals(state)) {
             throw new Violation(member + " has a state of revision " + revision + " that nobody else has");
         }
     }
 
-    private void appliedFirst(Envelope envelope, State before, Machine.Result result) {
+    private void appliedFirst(CommandEnvelope envelope, FabricState before, FabricStateMachine.ApplyResult result) {
         Asked asked = new Asked(envelope.actor().kind(), envelope.actor().id(), envelope.request());
         Outcome first = answers.putIfAbsent(asked, result.outcome());
         if (first != null) {
@@ -114,7 +114,7 @@ final class FabricChecker {
             }
             return;
         }
-        State after = result.state();
+        FabricState after = result.state();
         if (after.revision().number() != history.size()) {
             throw new Violation("revision " + after.revision() + " does not follow " + newest().revision());
         }
@@ -129,7 +129,7 @@ final class FabricChecker {
     }
 
     /** Checks that one wrong clock neither sets the state's time ahead nor ends a token or a quarantine early. */
-    private void isOnTime(Command command, Machine.Result result) {
+    private void isOnTime(Command command, FabricStateMachine.ApplyResult result) {
         if (single.getAsBoolean()) {
             return;
         }
@@ -151,22 +151,22 @@ final class FabricChecker {
         }
     }
 
-    private static void audits(State before, State after) {
-        boolean routine = after.routine().count() > before.routine().count();
-        AuditChain known = routine ? before.routine() : before.audit();
-        AuditChain grown = routine ? after.routine() : after.audit();
+    private static void audits(FabricState before, FabricState after) {
+        boolean routine = after.routineAudit().count() > before.routineAudit().count();
+        AuditChain known = routine ? before.routineAudit() : before.audit();
+        AuditChain grown = routine ? after.routineAudit() : after.audit();
         AuditEntry entry = grown.entries().lastEntry().getValue();
         if (grown.count() != known.count() + 1
-                || after.audit().count() + after.routine().count()
-                        != before.audit().count() + before.routine().count() + 1
-                || !AuditChain.verifies(known.last(), entry)
-                || !entry.hash().equals(grown.last())) {
+                || after.audit().count() + after.routineAudit().count()
+                        != before.audit().count() + before.routineAudit().count() + 1
+                || !AuditChain.verify(known.lastHash(), entry)
+                || !entry.hash().equals(grown.lastHash())) {
             throw new Violation("the audit chain breaks at entry " + entry.number());
         }
     }
 
     /** Checks that a token is not used too often, by a count that does not rely on the state's own. */
-    private void countsUse(InternalCommand.JoinNode join, State after) {
+    private void countsUse(InternalCommand.JoinNode join, FabricState after) {
         TokenId id = join.token();
         if (id == null) {
             return;
@@ -178,7 +178,7 @@ final class FabricChecker {
         }
     }
 
-    private static void givesAddressesOnce(State after) {
+    private static void givesAddressesOnce(FabricState after) {
         Set<Address> seen = new HashSet<>();
         for (Node node : after.nodes().values()) {
             for (Address address : node.addresses()) {

@@ -19,9 +19,9 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.Levels;
-import io.wgfabric.core.state.State;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +53,7 @@ final class FabricCommands {
                 new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
-    Asked next(State state, SplittableRandom dice) {
+    Asked next(FabricState state, SplittableRandom dice) {
         int what = dice.nextInt(20);
         if (what < 4 || state.tokens().isEmpty()) {
             return new Asked(SYSTEM, createToken(dice));
@@ -107,7 +107,7 @@ final class FabricCommands {
                 null,
                 new NodeKeys(key(2 * number), key(2 * number + 1)),
                 ENDPOINTS,
-                role == Role.MGMT ? new ManagerServices("m:7443", "m:7800", Levels.NEWEST, null) : null);
+                role == Role.MGMT ? new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
         return new Asked(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), join);
     }
 

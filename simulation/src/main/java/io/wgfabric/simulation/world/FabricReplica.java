@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.state.Machine;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FabricStateMachine;
 import java.util.function.Supplier;
 
 /** The real machine and codec, used as in {@code ReplicatedFabric}. */
@@ -10,7 +10,7 @@ final class FabricReplica implements WorldReplica {
     private final String member;
     private final FabricCallers fabric;
     private final RaftChecker raft;
-    private State state = State.empty();
+    private FabricState state = FabricState.empty();
 
     FabricReplica(String member, FabricCallers fabric, RaftChecker raft) {
         this.member = member;
@@ -21,7 +21,8 @@ final class FabricReplica implements WorldReplica {
     @Override
     public byte[] apply(long index, byte[] command) {
         FabricCallers.Decoded decoded = fabric.decode(command);
-        Machine.Result result = Machine.apply(state, decoded.envelope(), decoded.fingerprint());
+        FabricStateMachine.ApplyResult result =
+                FabricStateMachine.apply(state, decoded.envelope(), decoded.fingerprint());
         byte[] answer = fabric.checker().applied(index, decoded.envelope(), state, result);
         state = result.state();
         raft.applied(member, index, command, digest());
@@ -30,7 +31,7 @@ final class FabricReplica implements WorldReplica {
 
     @Override
     public Supplier<byte[]> snapshot() {
-        State now = state;
+        FabricState now = state;
         return () -> StateCodec.encode(now);
     }
 
@@ -43,12 +44,14 @@ final class FabricReplica implements WorldReplica {
     /** Returns a hash of the audit chains, which are hashes over all that was ever applied. */
     @Override
     public long digest() {
-        return (state.audit().last().hashCode() * 31L + state.routine().last().hashCode()) * 31L
+        return (state.audit().lastHash().hashCode() * 31L
+                                + state.routineAudit().lastHash().hashCode())
+                        * 31L
                 + state.revision().number();
     }
 
     @Override
-    public State state() {
+    public FabricState state() {
         return state;
     }
 }

@@ -6,9 +6,9 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.state.Envelope;
-import io.wgfabric.core.state.Levels;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.stack.Frame;
 import java.time.Instant;
@@ -83,14 +83,14 @@ final class WorldClock {
         agreed.receive(from, datagram.bytes());
     }
 
-    Envelope stamp(Actor actor, RequestId request, Command command) {
-        State state = process.replica().state();
+    CommandEnvelope stamp(Actor actor, RequestId request, Command command) {
+        FabricState state = process.replica().state();
         Cluster cluster = state.cluster();
-        if (cluster == null || cluster.level() < Levels.AGREED_TIME) {
-            return new Envelope(agreed.instant().truncatedTo(ChronoUnit.MILLIS), actor, request, command);
+        if (cluster == null || cluster.level() < FeatureLevels.CLUSTER_TIME) {
+            return new CommandEnvelope(agreed.instant().truncatedTo(ChronoUnit.MILLIS), actor, request, command);
         }
-        agreed.advanceUptime(state.running());
-        Instant time = agreed.clusterTime().orElse(Envelope.UNKNOWN).truncatedTo(ChronoUnit.MILLIS);
-        return new Envelope(time, actor, request, command, agreed.uptime());
+        agreed.advanceUptime(state.uptime());
+        Instant time = agreed.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME).truncatedTo(ChronoUnit.MILLIS);
+        return new CommandEnvelope(time, actor, request, command, agreed.uptime());
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.core.state.State;
+import io.wgfabric.core.state.FabricState;
 
 /** A replica whose state the checkers can compare. */
 interface WorldReplica extends Replica {
@@ -10,8 +10,8 @@ interface WorldReplica extends Replica {
     long digest();
 
     /** Returns the fabric's state; an empty one where there is no fabric. */
-    default State state() {
-        return State.empty();
+    default FabricState state() {
+        return FabricState.empty();
     }
 
     @Override

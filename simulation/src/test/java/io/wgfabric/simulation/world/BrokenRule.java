@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.core.state.Machine;
+import io.wgfabric.core.state.FabricStateMachine;
 import io.wgfabric.jgroups.raft.RaftCore;
 import java.io.File;
 import java.io.IOException;
@@ -62,7 +62,7 @@ record BrokenRule(String name, String file, String text, String replacement, boo
 
     /** Returns the class path that the sources above need, however this test was started. */
     private static String classPath() {
-        return Stream.of(Command.class, Machine.class, RaftCore.class, NullMarked.class, TreePMap.class)
+        return Stream.of(Command.class, FabricStateMachine.class, RaftCore.class, NullMarked.class, TreePMap.class)
                 .map(type -> Path.of(URI.create(type.getProtectionDomain()
                                 .getCodeSource()
                                 .getLocation()

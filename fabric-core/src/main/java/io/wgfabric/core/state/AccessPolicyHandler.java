@@ -1,0 +1,43 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.SetPolicy;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.PolicyVersion;
+import io.wgfabric.api.Rejection.Reason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Handles changes to the access policy and maintains its version history. */
+final class AccessPolicyHandler {
+    private static final String SUBJECT = "policy";
+
+    private AccessPolicyHandler() {}
+
+    static HandlerResult set(StateTransaction tx, SetPolicy command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        AccessPolicy policy = command.policy();
+        Optional<String> error = policy == null ? Optional.empty() : policy.validationError();
+        if (error.isPresent()) {
+            return HandlerResult.rejected(SUBJECT, Reason.INVALID, error.get());
+        }
+        List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
+        int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
+        versions.add(new PolicyVersion(number, tx.time, tx.actor, policy));
+        if (versions.size() > Limits.MAX_POLICY_VERSIONS) {
+            versions.remove(0);
+        }
+        tx.cluster = cluster.withPolicies(List.copyOf(versions));
+        tx.events.add(new Event.PolicySet(number));
+        return HandlerResult.accepted(
+                SUBJECT,
+                "version " + number + ", "
+                        + (policy == null ? "none: all is open" : policy.rules().size() + " rules"));
+    }
+}

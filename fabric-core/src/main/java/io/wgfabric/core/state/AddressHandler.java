@@ -1,0 +1,190 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.AddPool;
+import io.wgfabric.api.Command.ReleaseAddress;
+import io.wgfabric.api.Command.ReserveAddress;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.TokenId;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that add address pools and reserve or release addresses. */
+final class AddressHandler {
+    /** The prefix length of the largest allowed IPv4 pool. */
+    private static final int MIN_PREFIX_LENGTH_V4 = 8;
+
+    /** The prefix length of the smallest IPv4 pool that fits a manager and a peer. */
+    private static final int MAX_PREFIX_LENGTH_V4 = 30;
+
+    private static final int MIN_PREFIX_LENGTH_V6 = 48;
+    private static final int MAX_PREFIX_LENGTH_V6 = 120;
+
+    /** The private IPv4 ranges (RFC 1918 section 3, RFC 6598 section 7). */
+    private static final List<Prefix> PRIVATE_V4 = List.of(
+            Prefix.parse("10.0.0.0/8"),
+            Prefix.parse("172.16.0.0/12"),
+            Prefix.parse("192.168.0.0/16"),
+            Prefix.parse("100.64.0.0/10"));
+
+    /** The IPv6 unique local range with the L bit set (RFC 4193 section 3.1). */
+    private static final Prefix UNIQUE_LOCAL_V6 = Prefix.parse("fd00::/8");
+
+    private AddressHandler() {}
+
+    static HandlerResult addPool(StateTransaction tx, AddPool command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        List<Prefix> pools = new ArrayList<>(cluster.pools());
+        pools.add(command.pool());
+        if (pools.size() > Limits.MAX_POOLS) {
+            return HandlerResult.rejected(
+                    command.pool(),
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.MAX_POOLS + " address pools, its limit");
+        }
+        String error = validatePools(pools);
+        if (error != null) {
+            return HandlerResult.rejected(command.pool(), Reason.INVALID, error);
+        }
+        Prefix overlappingRoute = RoutingHandler.findOverlappingRoute(tx, command.pool());
+        if (overlappingRoute != null) {
+            return HandlerResult.rejected(
+                    command.pool(),
+                    Reason.ADDRESS_TAKEN,
+                    command.pool() + " overlaps with " + overlappingRoute + ", which is routed through a node");
+        }
+        tx.cluster = cluster.withPools(List.copyOf(pools));
+        tx.addresses = tx.addresses.withPool(command.pool());
+        tx.events.add(new Event.PoolAdded(command.pool()));
+        return HandlerResult.accepted(command.pool(), "the cluster has " + pools.size() + " pools");
+    }
+
+    /** Returns an error message if the pools are invalid, otherwise null. */
+    static @Nullable String validatePools(List<Prefix> pools) {
+        if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
+            return "a cluster has 1 to " + Limits.MAX_POOLS + " address pools";
+        }
+        for (int i = 0; i < pools.size(); i++) {
+            Prefix pool = pools.get(i);
+            if (pool.isV4()) {
+                if (PRIVATE_V4.stream().noneMatch(range -> range.length() <= pool.length() && range.overlaps(pool))) {
+                    return "pool " + pool + " is not private; choose one of 10.0.0.0/8, 172.16.0.0/12,"
+                            + " 192.168.0.0/16 or 100.64.0.0/10";
+                }
+                if (pool.length() < MIN_PREFIX_LENGTH_V4 || pool.length() > MAX_PREFIX_LENGTH_V4) {
+                    return "pool " + pool + " must be between a /" + MIN_PREFIX_LENGTH_V4 + " and a /"
+                            + MAX_PREFIX_LENGTH_V4;
+                }
+            } else if (!UNIQUE_LOCAL_V6.contains(pool.address())
+                    || pool.length() < MIN_PREFIX_LENGTH_V6
+                    || pool.length() > MAX_PREFIX_LENGTH_V6) {
+                return "pool " + pool + " must be a unique local prefix of fd00::/8, between a /" + MIN_PREFIX_LENGTH_V6
+                        + " and a /" + MAX_PREFIX_LENGTH_V6;
+            }
+            for (Prefix other : pools.subList(0, i)) {
+                if (pool.overlaps(other)) {
+                    return "pools " + other + " and " + pool + " overlap";
+                }
+            }
+        }
+        return null;
+    }
+
+    static HandlerResult reserve(StateTransaction tx, ReserveAddress command) {
+        Address address = command.address();
+        NodeName name = command.name();
+        AddressAllocator allocator = tx.addresses;
+        String error = allocator.checkAllocatable(address);
+        if (error != null) {
+            return HandlerResult.rejected(address, Reason.INVALID, error);
+        }
+        NodeName owner = allocator.reserved().get(address);
+        if (owner != null && !owner.equals(name)) {
+            return addressTaken(
+                    address,
+                    "is reserved for node " + owner + "; drop that first with 'fabric ipam release " + address + "'");
+        }
+        NodeId holder = allocator.leases().get(address);
+        if (holder != null && !holder.equals(tx.ownerOf(name))) {
+            return addressTaken(address, "belongs to node " + nameOf(tx, holder) + "; choose another");
+        }
+        TokenId token = allocator.holdingToken(address, tx.time);
+        if (token != null) {
+            return addressTaken(address, "is kept for token " + token + "; revoke that first");
+        }
+        Address existing = allocator.reservedFor(name, address.isV4());
+        if (existing != null && !existing.equals(address)) {
+            return HandlerResult.rejected(
+                    address,
+                    Reason.ADDRESS_TAKEN,
+                    "address " + existing + " is reserved for node " + name
+                            + " already; drop that first with 'fabric ipam release " + existing + "'");
+        }
+        if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
+            return HandlerResult.rejected(
+                    address,
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.MAX_RESERVATIONS + " reserved addresses, its limit");
+        }
+        tx.addresses = allocator.reserve(address, name, tx.time);
+        tx.events.add(new Event.AddressReserved(address, name));
+        return HandlerResult.accepted(address, "for node " + name);
+    }
+
+    private static HandlerResult addressTaken(Address address, String detail) {
+        return HandlerResult.rejected(address, Reason.ADDRESS_TAKEN, "address " + address + " " + detail);
+    }
+
+    private static Object nameOf(StateTransaction tx, NodeId holder) {
+        Node node = tx.nodes().get(holder);
+        return node == null ? holder : node.name();
+    }
+
+    static HandlerResult release(StateTransaction tx, ReleaseAddress command) {
+        Address address = command.address();
+        AddressAllocator allocator = tx.addresses;
+        String error = allocator.checkAllocatable(address);
+        if (error != null) {
+            return HandlerResult.rejected(address, Reason.INVALID, error);
+        }
+        NodeName owner = allocator.reserved().get(address);
+        if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+            return addressTaken(address, "is that of the gateways, and stands in the files of devices");
+        }
+        if (owner != null) {
+            tx.addresses = allocator.unreserve(address);
+            tx.events.add(new Event.AddressReleased(address));
+            return HandlerResult.accepted(address, "it was reserved for node " + owner);
+        }
+        NodeId holder = allocator.leases().get(address);
+        if (holder != null) {
+            return addressTaken(address, "belongs to node " + nameOf(tx, holder) + "; remove the node to free it");
+        }
+        TokenId token = allocator.holdingToken(address, tx.time);
+        if (token != null) {
+            return addressTaken(address, "is kept for token " + token + "; revoke the token to free it");
+        }
+        AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
+        if (coolDown == null) {
+            return HandlerResult.rejected(
+                    address,
+                    Reason.ADDRESS_UNKNOWN,
+                    "address " + address + " is neither reserved nor at rest; see 'fabric ipam list'");
+        }
+        tx.addresses = allocator.endCoolDown(address);
+        tx.events.add(new Event.AddressReleased(address));
+        return HandlerResult.accepted(address, "it would have rested until " + coolDown.until());
+    }
+}

@@ -1,0 +1,26 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Command.ApproveNode;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Rejection.Reason;
+
+/** Handles the approval of pending nodes. */
+final class ApprovalHandler {
+    private ApprovalHandler() {}
+
+    static HandlerResult approve(StateTransaction tx, ApproveNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (!node.isPending()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name() + " does not wait for approval"
+                            + (node.isQuarantined() ? "; it is quarantined: fabric node release" : ""));
+        }
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
+        return HandlerResult.accepted(node.id(), "name " + node.name());
+    }
+}

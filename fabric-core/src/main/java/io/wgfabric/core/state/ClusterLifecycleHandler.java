@@ -1,0 +1,84 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import java.util.ArrayList;
+import java.util.List;
+import org.pcollections.TreePMap;
+
+/** Handles cluster bootstrap and disaster recovery. */
+final class ClusterLifecycleHandler {
+    private static final long FIRST_EPOCH = 1;
+
+    private ClusterLifecycleHandler() {}
+
+    static HandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
+        if (tx.cluster != null) {
+            return HandlerResult.rejected(
+                    command.cluster(),
+                    Reason.ALREADY_BOOTSTRAPPED,
+                    "this log already holds cluster " + tx.cluster.id() + "; start it with 'fabric server run'");
+        }
+        String error = AddressHandler.validatePools(command.pools());
+        if (error != null) {
+            return HandlerResult.rejected(command.cluster(), Reason.INVALID, error);
+        }
+        tx.cluster = new Cluster(
+                command.cluster(),
+                FIRST_EPOCH,
+                FeatureLevels.INITIAL,
+                List.copyOf(command.pools()),
+                command.caCertificate(),
+                tx.time);
+        tx.secrets = TreePMap.from(command.secrets());
+        tx.publicKeys = TreePMap.from(command.publicKeys());
+        tx.operators = tx.operators.plus(command.admin().id(), command.admin());
+        tx.addresses = AddressAllocator.of(command.pools());
+        tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
+        return HandlerResult.accepted(command.cluster(), "pools " + command.pools());
+    }
+
+    static HandlerResult recover(StateTransaction tx, RecoverCluster command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        if (command.epoch() != cluster.epoch() + 1) {
+            return HandlerResult.rejected(
+                    command.survivor(),
+                    Reason.INVALID,
+                    "the cluster is in epoch " + cluster.epoch() + ", so the next is not " + command.epoch());
+        }
+        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
+            return NodeHandler.reasonTooLong(command.survivor());
+        }
+        Node survivor = tx.nodes().get(command.survivor());
+        if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
+            return HandlerResult.rejected(
+                    survivor.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + survivor.name() + " is no active manager; recover on one that is");
+        }
+        List<String> removedManagers = new ArrayList<>();
+        for (Node node : tx.nodes().values()) {
+            if (node.isManager() && !node.id().equals(command.survivor())) {
+                tx.removeNode(node, "the cluster was recovered without it: " + command.reason());
+                removedManagers.add(node.name() + " (" + node.id() + ")");
+            }
+        }
+        KeyRotationHandler.resumeWaiting(tx);
+        PresharedKeyHandler.deleteUnusedSecrets(tx);
+        tx.cluster = cluster.withEpoch(command.epoch());
+        tx.events.add(new Event.ClusterRecovered(command.epoch()));
+        return HandlerResult.accepted(
+                command.survivor(),
+                "epoch " + command.epoch() + ", dropped "
+                        + (removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers)) + ": "
+                        + command.reason());
+    }
+}

@@ -1,0 +1,288 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.DeviceSpec;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeRouting;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Token;
+import io.wgfabric.api.TokenId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that configure gateways and add or move devices. */
+public final class DeviceHandler {
+    /** The name of the secret that holds the gateways' shared private key. */
+    public static final String GATEWAY_KEY_NAME = "gateway-key";
+
+    private static final String SUBJECT = "gateways";
+    private static final int MAX_SEALED_BYTES = 128;
+
+    private DeviceHandler() {}
+
+    /** Returns the name of the secret that holds a device's PSK. */
+    public static String pskSecretName(NodeId device) {
+        return "device-key-" + device;
+    }
+
+    static HandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
+        String error = validate(tx, command);
+        if (error != null) {
+            return HandlerResult.rejected(SUBJECT, Reason.INVALID, error);
+        }
+        for (Prefix pool : command.pools()) {
+            HandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
+            if (result.rejection() != null) {
+                return result;
+            }
+        }
+        HandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
+        rejection = rejection == null ? applyGatewaySettings(tx, command.shared()) : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        for (Node node : tx.nodes().values()) {
+            boolean isGateway = command.nodes().contains(node.id());
+            if (isGateway || node.id().equals(node.routing().gateway())) {
+                tx.updateNode(node.withRouting(node.routing().withGateway(isGateway ? node.id() : null)));
+            }
+        }
+        for (DeviceSpec device : command.devices()) {
+            HandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
+            if (result.rejection() != null) {
+                return result;
+            }
+        }
+        return HandlerResult.accepted(
+                SUBJECT,
+                command.nodes() + " at " + command.shared().endpoint() + ", key "
+                        + command.shared().key()
+                        + (command.devices().isEmpty()
+                                ? ""
+                                : ", " + command.devices().size() + " devices imported"));
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
+        return tx.cluster == null ? null : tx.cluster.gateways();
+    }
+
+    private static @Nullable String validate(StateTransaction tx, InternalCommand.SetGateways command) {
+        if (command.nodes().size() > Limits.MAX_GATEWAYS) {
+            return "a cluster has at most " + Limits.MAX_GATEWAYS + " gateways";
+        }
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null || !current.key().equals(command.shared().key())) {
+            // The system actor may only create the first key, so that two racing managers cannot replace each other's
+            // key.
+            if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
+                return "the gateways have another key by now; ask again";
+            }
+            if (!command.devices().isEmpty() && countDevices(tx) > 0) {
+                return "the devices of this cluster know the gateways by another key than these do; remove them first, or add these with 'fabric device add'";
+            }
+        }
+        int port = command.shared().port();
+        for (NodeId id : command.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || !node.isHub()) {
+                return "a gateway has to be a hub: fabric node hub " + (node == null ? id : node.name());
+            }
+            if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
+                return node.name() + " uses port " + port
+                        + " for the mesh; take a gateway that has another --wireguard-port, or give devices another port";
+            }
+        }
+        return null;
+    }
+
+    private static long countDevices(StateTransaction tx) {
+        return tx.nodes().values().stream().filter(Node::isDevice).count();
+    }
+
+    /**
+     * Stores a sealed secret, if one is given. Returns a rejection if it could not be unsealed later, otherwise null.
+     */
+    private static @Nullable HandlerResult storeSecret(
+            StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
+        if (secret == null) {
+            return null;
+        }
+        if (sealingGeneration != tx.sealing.generation()) {
+            return HandlerResult.rejected(
+                    name, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+        }
+        if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
+            return HandlerResult.rejected(name, Reason.INVALID, "a sealed key has 1 to " + MAX_SEALED_BYTES + " bytes");
+        }
+        tx.secrets = tx.secrets.plus(name, secret);
+        return null;
+    }
+
+    /**
+     * Stores the gateway settings and reserves their addresses. Returns a rejection if an address is unavailable,
+     * otherwise null.
+     */
+    private static @Nullable HandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
+        GatewaySettings current = gatewaySettings(tx);
+        List<Address> currentAddresses = current == null ? List.of() : current.addresses();
+        List<Address> addresses = requested.addresses().isEmpty() ? currentAddresses : requested.addresses();
+        if (addresses.isEmpty()) {
+            Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
+            if (unused == null) {
+                return HandlerResult.rejected(
+                        SUBJECT,
+                        Reason.POOL_EXHAUSTED,
+                        "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'");
+            }
+            addresses = List.of(unused);
+        }
+        currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
+        for (Address address : addresses) {
+            HandlerResult result =
+                    AddressHandler.reserve(tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            if (result.rejection() != null) {
+                return result;
+            }
+        }
+        tx.cluster = Objects.requireNonNull(tx.cluster)
+                .withGateways(new GatewaySettings(requested.key(), requested.host(), requested.port(), addresses));
+        return null;
+    }
+
+    static HandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
+        DeviceSpec device = command.device();
+        NodeId id = device.id();
+        NodeKeys keys = new NodeKeys(device.key(), device.key());
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        List<Address> addresses = new ArrayList<>(device.addresses());
+        HandlerResult rejection = Stream.<Supplier<@Nullable HandlerResult>>of(
+                        () -> validateToken(tx, command),
+                        () -> validate(tx, device),
+                        () -> JoinHandler.validate(tx, id, device.name(), keys),
+                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealing()),
+                        () -> addresses.isEmpty()
+                                ? JoinHandler.allocateAddresses(tx, id, device.name(), token, addresses)
+                                : lease(tx, device))
+                .map(Supplier::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (rejection != null) {
+            return rejection;
+        }
+        JoinHandler.consumeToken(tx, token, id);
+        tx.addNode(new Node(
+                id,
+                device.name(),
+                token == null ? device.tags() : token.tags(),
+                new Node.Enrollment(
+                        Role.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
+                JoinHandler.initialStatus(tx, token),
+                new Node.KeyState(keys, null, null),
+                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(initialGateway(tx)))));
+        String detail =
+                "name " + device.name() + ", addresses " + addresses + (token == null ? "" : ", token " + token.id());
+        if (device.routes().isEmpty()) {
+            return HandlerResult.accepted(id, detail);
+        }
+        HandlerResult routeResult =
+                RoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
+        return routeResult.rejection() == null
+                ? HandlerResult.accepted(id, detail + ", routes " + device.routes())
+                : routeResult;
+    }
+
+    private static @Nullable HandlerResult validateToken(StateTransaction tx, InternalCommand.AddDevice command) {
+        TokenId token = command.token();
+        DeviceSpec device = command.device();
+        boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
+        if (tx.actor.kind() == Actor.Kind.TOKEN
+                && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
+            return HandlerResult.rejected(
+                    device.id(),
+                    Reason.NOT_ALLOWED,
+                    "a token admits a device alone; networks and addresses are an operator's choice");
+        }
+        return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
+    }
+
+    private static @Nullable HandlerResult validate(StateTransaction tx, DeviceSpec device) {
+        GatewaySettings settings = gatewaySettings(tx);
+        if (settings == null || initialGateway(tx) == null) {
+            return HandlerResult.rejected(
+                    device.id(), Reason.INVALID, "this cluster has no gateway; name one: fabric device gateways NODE");
+        }
+        if (settings.key().equals(device.key())) {
+            return HandlerResult.rejected(
+                    device.id(), Reason.KEY_TAKEN, "this is the key of the gateways; give that of the device");
+        }
+        if (countDevices(tx) >= Limits.MAX_DEVICES) {
+            return HandlerResult.rejected(
+                    device.id(), Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DEVICES + " devices, its limit");
+        }
+        Duration ttl = device.ttl();
+        String error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+                ? "a device expires after 1 second to " + Limits.MAX_DEVICE_TTL.toDays() + " days"
+                : TokenHandler.validate(device.tags());
+        return error == null ? null : HandlerResult.rejected(device.id(), Reason.INVALID, error);
+    }
+
+    /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
+    private static @Nullable HandlerResult lease(StateTransaction tx, DeviceSpec device) {
+        for (Address address : device.addresses()) {
+            String error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            if (error != null) {
+                return HandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, device.name() + ": " + error);
+            }
+            tx.addresses = tx.addresses.lease(address, device.id());
+        }
+        return null;
+    }
+
+    /**
+     * Returns the gateway that a new device will most likely connect to: the one at the configured host, or else the
+     * oldest.
+     */
+    private static @Nullable NodeId initialGateway(StateTransaction tx) {
+        String host = Objects.requireNonNull(gatewaySettings(tx)).host();
+        return tx.nodes().values().stream()
+                .filter(node -> node.isActive() && node.isGateway())
+                .min(Comparator.comparing((Node node) -> node.endpoints().addresses().stream()
+                                .map(Address::toString)
+                                .noneMatch(host::equals))
+                        .thenComparing(Node::joined))
+                .map(Node::id)
+                .orElse(null);
+    }
+
+    static HandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
+        Node gateway = tx.nodes().get(command.gateway());
+        if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
+            return HandlerResult.rejected(command.gateway(), Reason.NODE_WRONG_STATE, "this node is no gateway now");
+        }
+        for (NodeId id : command.devices()) {
+            Node device = tx.nodes().get(id);
+            if (device != null && device.isDevice()) {
+                tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
+            }
+        }
+        return HandlerResult.accepted(
+                gateway.id(), "takes over " + command.devices().size() + " devices");
+    }
+}

@@ -1,0 +1,95 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.ChangeDns;
+import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.DnsSettings;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Rejection.Reason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** Handles the commands that change DNS settings. A custom record and a node can never have the same name. */
+final class DnsHandler {
+    private static final String SUBJECT = "dns";
+
+    private DnsHandler() {}
+
+    static HandlerResult change(StateTransaction tx, ChangeDns command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        List<DnsRecord> records = new ArrayList<>(cluster.dns().records());
+        for (NodeName name : command.remove()) {
+            if (!records.removeIf(record -> record.name().equals(name))) {
+                return HandlerResult.rejected(
+                        SUBJECT, Reason.INVALID, "no record is named " + name + "; see 'fabric dns list'");
+            }
+        }
+        for (DnsRecord record : command.add()) {
+            NodeId holder = tx.ownerOf(record.name());
+            if (holder != null) {
+                return HandlerResult.rejected(
+                        SUBJECT, Reason.NAME_TAKEN, "the name " + record.name() + " belongs to node " + holder);
+            }
+            if (record.address() == null && tx.ownerOf(new NodeName(record.target())) == null) {
+                return HandlerResult.rejected(
+                        SUBJECT,
+                        Reason.NODE_UNKNOWN,
+                        "no node is named " + record.target() + "; see 'fabric node list'");
+            }
+            if (!records.contains(record)) {
+                records.add(record);
+            }
+        }
+        if (records.size() > Limits.MAX_DNS_RECORDS) {
+            return HandlerResult.rejected(
+                    SUBJECT, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DNS_RECORDS + " records, its limit");
+        }
+        DnsSettings dns;
+        try {
+            dns = new DnsSettings(
+                    command.domain() == null ? cluster.dns().domain() : command.domain(),
+                    records,
+                    cluster.dns().upstreams());
+        } catch (IllegalArgumentException e) {
+            return HandlerResult.rejected(SUBJECT, Reason.INVALID, String.valueOf(e.getMessage()));
+        }
+        tx.cluster = cluster.withDns(dns);
+        tx.events.add(new Event.DnsChanged(dns));
+        return HandlerResult.accepted(
+                SUBJECT,
+                "added " + command.add() + ", removed " + command.remove()
+                        + (command.domain() == null ? "" : ", domain " + command.domain()));
+    }
+
+    static HandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
+        Cluster cluster = Objects.requireNonNull(tx.cluster, "permissions ask for a cluster first");
+        DnsSettings dns = cluster.dns().withUpstream(command.upstream());
+        if (dns.upstreams().size() > Limits.MAX_DNS_UPSTREAMS) {
+            return HandlerResult.rejected(
+                    SUBJECT,
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.MAX_DNS_UPSTREAMS
+                            + " private domains, its limit; see 'fabric dns list'");
+        }
+        tx.cluster = cluster.withDns(dns);
+        tx.events.add(new Event.DnsChanged(dns));
+        return HandlerResult.accepted(
+                SUBJECT,
+                command.upstream().domain() + " at " + command.upstream().servers());
+    }
+
+    /** Returns whether a custom record has this name, which makes it unavailable to nodes. */
+    static boolean hasRecord(StateTransaction tx, NodeName name) {
+        return tx.cluster != null
+                && tx.cluster.dns().records().stream()
+                        .anyMatch(record -> record.name().equals(name));
+    }
+}

@@ -1,0 +1,133 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Revision;
+import java.time.Instant;
+
+/**
+ * The replicated state machine: a pure, total function from a state and a command envelope to a new state and an
+ * outcome.
+ *
+ * <p>Every command, accepted or rejected, produces a new revision and one audit entry. The exceptions are commands
+ * whose request ID is already stored and commands that find the idempotency table full.
+ *
+ * <p>Rejection messages and audit details are hashed into the state, so changing their text requires a new feature
+ * level.
+ */
+public final class FabricStateMachine {
+
+    private static final Rejection TOO_MANY_REQUESTS = new Rejection(
+            Reason.TOO_MANY_REQUESTS,
+            "the cluster has too many requests to remember their answers; ask again in a minute");
+
+    /** The new state and the outcome after applying one command. */
+    public record ApplyResult(FabricState state, Outcome outcome) {}
+
+    private FabricStateMachine() {}
+
+    /**
+     * Applies a command to a state.
+     *
+     * @param fingerprint the SHA-256 of the encoded actor and command, excluding timestamps; it distinguishes a retry
+     *     from a different command with the same request ID
+     */
+    public static ApplyResult apply(FabricState state, CommandEnvelope envelope, Bytes fingerprint) {
+        IdempotencyTable.StoredOutcome stored = state.requests().find(IdempotencyTable.RequestKey.of(envelope));
+        if (stored != null) {
+            return new ApplyResult(state, outcomeOfRetry(stored, fingerprint, state.revision()));
+        }
+        boolean usesClusterTime = state.cluster() != null && state.cluster().level() >= FeatureLevels.CLUSTER_TIME;
+        Instant proposedUptime = envelope.running();
+        // A proposer that sends no uptime has not compared clocks either, so its timestamp is ignored.
+        Instant time = usesClusterTime && proposedUptime == null ? state.time() : later(envelope.time(), state.time());
+        Instant uptime = !usesClusterTime
+                ? time
+                : proposedUptime == null ? state.uptime() : later(proposedUptime, state.uptime());
+        if (state.requests().isFull(uptime)) {
+            // A retry must return the original outcome, so reject the command if its outcome cannot be stored.
+            return new ApplyResult(state, new Outcome.Rejected(state.revision(), TOO_MANY_REQUESTS));
+        }
+        StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
+        HandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
+        if (result.rejection() == null) {
+            result = CommandRegistry.handle(tx, envelope);
+        }
+        Rejection rejection = result.rejection();
+        if (rejection != null) {
+            // Roll back the handler's partial changes.
+            tx = new StateTransaction(state, tx.revision, time, envelope.actor());
+        }
+        Outcome outcome = rejection == null
+                ? new Outcome.Accepted(tx.revision, tx.events)
+                : new Outcome.Rejected(tx.revision, rejection);
+        boolean separatesRoutineAudit = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
+        boolean routine = separatesRoutineAudit && isRoutine(envelope.actor(), envelope.command(), rejection != null);
+        AuditChain updatedChain = (routine ? state.routineAudit() : state.audit())
+                .append(
+                        routine ? Limits.MAX_ROUTINE_AUDIT_ENTRIES : Limits.MAX_AUDIT_ENTRIES,
+                        new AuditEntry(
+                                0,
+                                tx.revision,
+                                tx.time,
+                                envelope.actor(),
+                                envelope.request(),
+                                CommandRegistry.name(envelope.command()),
+                                result.subject(),
+                                rejection == null
+                                        ? "accepted"
+                                        : rejection.reason().slug(),
+                                rejection == null ? result.detail() : rejection.message(),
+                                separatesRoutineAudit ? envelope.manager() : null,
+                                AuditChain.INITIAL_HASH));
+        IdempotencyTable requests =
+                state.requests().plus(IdempotencyTable.RequestKey.of(envelope), fingerprint, outcome, uptime);
+        return new ApplyResult(
+                tx.toState(
+                        usesClusterTime ? requests.withUptime(uptime) : requests,
+                        routine ? state.audit() : updatedChain,
+                        routine ? updatedChain : state.routineAudit()),
+                outcome);
+    }
+
+    /**
+     * Returns whether a command belongs in the routine audit log, because it is a node's update of itself or an
+     * automatic follow-up rather than an administrative action.
+     */
+    private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
+        if (command instanceof InternalCommand.BypassHub
+                || command instanceof InternalCommand.MoveDevices
+                || command instanceof InternalCommand.UseRouter) {
+            return true;
+        }
+        boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
+        return command instanceof InternalCommand.UpdateNode
+                || command instanceof InternalCommand.PublishKey
+                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.AdvanceRotation
+                || command instanceof InternalCommand.RecordRefusal
+                || (command instanceof Command.RotateNodeKey && byNode)
+                || (actor.kind() == Actor.Kind.PEER && rejected);
+    }
+
+    private static Instant later(Instant a, Instant b) {
+        return a.isAfter(b) ? a : b;
+    }
+
+    private static Outcome outcomeOfRetry(IdempotencyTable.StoredOutcome stored, Bytes fingerprint, Revision revision) {
+        if (stored.fingerprint().equals(fingerprint)) {
+            return stored.outcome();
+        }
+        return new Outcome.Rejected(
+                revision,
+                new Rejection(
+                        Reason.REQUEST_ID_REUSED,
+                        "this request id was used for another request; use a new one for a new request"));
+    }
+}

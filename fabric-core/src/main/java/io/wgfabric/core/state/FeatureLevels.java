@@ -1,0 +1,55 @@
+package io.wgfabric.core.state;
+
+/**
+ * The feature levels, which determine the commands that every manager of a cluster can read. Each command has a minimum
+ * level ({@link CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the
+ * next one, which allows rolling upgrades. The level never decreases.
+ *
+ * <ul>
+ *   <li>1: the features of the first release.
+ *   <li>2: sealing and signing key rotation, and the other additions since the first release.
+ *   <li>3: cluster time, so that no single clock sets the state's time.
+ *   <li>4: only admins can admit managers; routine commands have a separate audit log.
+ *   <li>5: access policies; renaming, tagging and renewing nodes; managers can create admins.
+ *   <li>6: upstream DNS servers for private domains.
+ *   <li>7: devices and gateways; multiple routers for one subnet.
+ *   <li>8: tenants; hubs with an unresponsive agent are bypassed.
+ *   <li>9: user sign-in with OpenID Connect.
+ * </ul>
+ */
+public final class FeatureLevels {
+    /** The feature level that every version supports. */
+    public static final int INITIAL = 1;
+
+    /** The highest feature level that this version supports. */
+    public static final int LATEST = 9;
+
+    /**
+     * The level from which the state's time follows the clocks of a majority, and stored outcomes expire by cluster
+     * uptime.
+     */
+    public static final int CLUSTER_TIME = 3;
+
+    /**
+     * The level from which commands cannot escalate privileges, and routine commands cannot evict administrative audit
+     * entries.
+     */
+    public static final int PRIVILEGE_SEPARATION = 4;
+
+    /**
+     * The level from which managers can create operators, and the replacement of an ephemeral node inherits its
+     * address.
+     */
+    public static final int NODE_LIFECYCLE = 5;
+
+    /**
+     * The level from which the subnet routes of two nodes can overlap only if an operator declares them to be the same
+     * site.
+     */
+    public static final int SITES = 7;
+
+    /** The level from which a cluster with tenants must keep the hub topology, and unresponsive hubs are bypassed. */
+    public static final int TENANTS = 8;
+
+    private FeatureLevels() {}
+}

@@ -1,0 +1,227 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Token;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles node joins. A join consumes a token use, allocates addresses and registers the node and its keys atomically.
+ */
+final class JoinHandler {
+    private JoinHandler() {}
+
+    static HandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
+        HandlerResult rejection = validate(tx, actor, command);
+        if (rejection != null) {
+            return rejection;
+        }
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        List<Address> addresses = new ArrayList<>();
+        HandlerResult allocationFailure = allocateAddresses(tx, command.node(), command.name(), token, addresses);
+        if (allocationFailure != null) {
+            return allocationFailure;
+        }
+        consumeToken(tx, token, command.node());
+        NodeName name = nameOrDefault(command.node(), command.name());
+        boolean pending = token != null && token.needsApproval();
+        SortedSet<String> tags = token == null ? Collections.emptySortedSet() : token.tags();
+        tx.addNode(new Node(
+                command.node(),
+                name,
+                tags,
+                new Node.Enrollment(
+                        command.role(),
+                        List.copyOf(addresses),
+                        command.token(),
+                        tx.time,
+                        token != null && token.ephemeral(),
+                        token == null ? null : token.grace()),
+                initialStatus(tx, token),
+                new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
+                new Node.Connectivity(command.endpoints(), command.services(), null)));
+        return HandlerResult.accepted(
+                command.node(),
+                "name " + name + ", role " + command.role().text() + ", addresses " + addresses
+                        + (token == null ? "" : ", token " + token.id())
+                        + (pending ? ", waits for approval" : ""));
+    }
+
+    /** Records one use of the token by a node. Does nothing if the token is null. */
+    static void consumeToken(StateTransaction tx, @Nullable Token token, NodeId node) {
+        if (token != null) {
+            tx.tokens = tx.tokens.plus(
+                    token.id(),
+                    token.withUse(StateTransaction.joinedNodes(token).plus(node)));
+        }
+    }
+
+    /** Returns the status of a new node: pending if its token requires approval, otherwise active. */
+    static Node.Status initialStatus(StateTransaction tx, @Nullable Token token) {
+        return token != null && token.needsApproval()
+                ? new Node.Status(Node.State.PENDING, tx.time, "waits for approval", null, tx.actor)
+                : new Node.Status(Node.State.ACTIVE, tx.time, "joined", null, tx.actor);
+    }
+
+    private static NodeName nameOrDefault(NodeId node, @Nullable NodeName requestedName) {
+        return requestedName != null ? requestedName : new NodeName(node.text());
+    }
+
+    private static @Nullable HandlerResult validate(StateTransaction tx, Actor actor, JoinNode command) {
+        if (command.token() == null) {
+            // The cluster has no manager only before the first join and after a restore.
+            boolean isFirstManager =
+                    command.role() == Role.MGMT && tx.nodes().values().stream().noneMatch(Node::isManager);
+            if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
+                return HandlerResult.rejected(
+                        command.node(), Reason.NOT_ALLOWED, "a node joins with a token: fabric token create");
+            }
+        } else {
+            if (actor.kind() == Actor.Kind.TOKEN
+                    && !actor.id().equals(command.token().text())) {
+                return HandlerResult.rejected(command.node(), Reason.NOT_ALLOWED, "a token admits only by itself");
+            }
+            HandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
+            if (tokenRejection != null) {
+                return tokenRejection;
+            }
+        }
+        if ((command.role() == Role.MGMT) != (command.services() != null)) {
+            return HandlerResult.rejected(
+                    command.node(), Reason.INVALID, "a manager, and only a manager, says where its services are");
+        }
+        HandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
+        if (levelRejection != null) {
+            return levelRejection;
+        }
+        HandlerResult conflict =
+                validate(tx, command.node(), nameOrDefault(command.node(), command.name()), command.keys());
+        if (conflict != null) {
+            return conflict;
+        }
+        if (command.role() == Role.MGMT
+                && tx.nodes().values().stream().filter(Node::isManager).count() >= Limits.MAX_MANAGERS) {
+            return HandlerResult.rejected(
+                    command.node(),
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.MAX_MANAGERS + " managers, its limit; remove one first");
+        }
+        return null;
+    }
+
+    /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
+    static @Nullable HandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
+        if (tx.nodes().containsKey(node)) {
+            return HandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is a member already");
+        }
+        HandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
+        if (nameRejection != null) {
+            return nameRejection;
+        }
+        for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
+            NodeId holder = tx.ownerOf(keys.key(interfaceSlot));
+            if (holder != null) {
+                return HandlerResult.rejected(
+                        node,
+                        Reason.KEY_TAKEN,
+                        "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
+            }
+        }
+        if (tx.nodes().size() >= Limits.MAX_NODES) {
+            return HandlerResult.rejected(
+                    node, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_NODES + " nodes, its limit");
+        }
+        return null;
+    }
+
+    /** Allocates one address for each family that has a pool. Returns a rejection if that fails, otherwise null. */
+    static @Nullable HandlerResult allocateAddresses(
+            StateTransaction tx,
+            NodeId node,
+            @Nullable NodeName requestedName,
+            @Nullable Token token,
+            List<Address> allocated) {
+        NodeName name = nameOrDefault(node, requestedName);
+        Address fixed = token == null ? null : token.address();
+        for (boolean v4 : new boolean[] {true, false}) {
+            if (!tx.addresses.hasPool(v4)) {
+                continue;
+            }
+            if (token != null && fixed != null && fixed.isV4() == v4) {
+                String error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
+                if (error != null) {
+                    return HandlerResult.rejected(node, Reason.ADDRESS_TAKEN, error);
+                }
+                tx.addresses = tx.addresses.lease(fixed, node);
+                allocated.add(fixed);
+                continue;
+            }
+            // The reserved address cannot be leased: an existing node with this name would have caused the join to be
+            // rejected.
+            Address reserved = tx.addresses.reservedFor(name, v4);
+            if (reserved != null) {
+                tx.addresses = tx.addresses.lease(reserved, node);
+                allocated.add(reserved);
+                continue;
+            }
+            Address former = formerAddress(tx, requestedName, token, v4);
+            if (former != null) {
+                tx.addresses = tx.addresses.lease(former, node);
+                allocated.add(former);
+                continue;
+            }
+            Optional<AddressAllocator.Allocation> allocation = tx.addresses.allocate(v4, node, tx.time);
+            if (allocation.isEmpty()) {
+                return poolExhausted(tx, node, v4);
+            }
+            tx.addresses = allocation.get().allocator();
+            allocated.add(allocation.get().address());
+        }
+        return null;
+    }
+
+    /**
+     * Returns the address of a removed ephemeral node with the same token and name, if it is still in cool-down,
+     * otherwise null. Traffic that is still sent to that address is intended for the replacement node.
+     */
+    private static @Nullable Address formerAddress(
+            StateTransaction tx, @Nullable NodeName name, @Nullable Token token, boolean v4) {
+        if (token == null || !token.ephemeral() || !FeatureLevelHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
+            return null;
+        }
+        return tx
+                .removedNodes
+                .findNewest(removed -> removed.ephemeral()
+                        && token.id().equals(removed.token())
+                        && removed.name().equals(name))
+                .stream()
+                .flatMap(removed -> removed.addresses().stream())
+                .filter(address -> address.isV4() == v4 && tx.addresses.isCoolingDown(address, tx.time))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static HandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
+        AddressAllocator.HoldExpiry nextExpiry = tx.addresses.earliestExpiry(v4);
+        return HandlerResult.rejected(
+                node,
+                Reason.POOL_EXHAUSTED,
+                "no " + (v4 ? "IPv4" : "IPv6") + " address is free"
+                        + (nextExpiry == null ? "" : " before " + nextExpiry.until())
+                        + "; add a pool with 'fabric ipam add-pool CIDR', or remove nodes");
+    }
+}

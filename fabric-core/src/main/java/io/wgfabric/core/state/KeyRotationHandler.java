@@ -1,0 +1,166 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.state.InternalCommand.PublishKey;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the phase transitions of WireGuard key rotation ({@link KeyRotation}).
+ *
+ * <p>To avoid packet loss, an interface is never rekeyed while it carries traffic. A spare interface carries a pair's
+ * traffic as soon as <em>either</em> end has switched to it, so rotations run in batches: one starts only while no
+ * other uses the spare interfaces, and those that started together switch together. A node's main interface is idle
+ * once all of its pairs have switched, regardless of other rotations.
+ */
+final class KeyRotationHandler {
+    private KeyRotationHandler() {}
+
+    static HandlerResult rotate(StateTransaction tx, RotateNodeKey command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (node.isDevice()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.INVALID,
+                    "the key of device " + node.name()
+                            + " is in its file; for a new one remove the device and add it again");
+        }
+        if (!node.isActive()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name()
+                            + (node.isPending()
+                                    ? " waits for approval; approve it first"
+                                    : " is quarantined; release it first"));
+        }
+        if (node.rotation() != null) {
+            return HandlerResult.rejected(
+                    node.id(), Reason.ROTATION_WRONG_PHASE, "node " + node.name() + " is rotating its keys already");
+        }
+        setPhase(tx, node, Phase.WAITING);
+        resumeWaiting(tx);
+        return HandlerResult.accepted(node.id(), "rotation began");
+    }
+
+    static HandlerResult publish(StateTransaction tx, PublishKey command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        Phase expectedPhase = command.plane() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
+        if (node.rotation() == null || node.rotation().phase() != expectedPhase) {
+            return wrongPhase(node, expectedPhase);
+        }
+        if (tx.ownerOf(command.key()) != null) {
+            return HandlerResult.rejected(
+                    node.id(), Reason.KEY_TAKEN, "this WireGuard key is in use; every plane gets a key of its own");
+        }
+        Node rekeyed = node.withKeys(
+                node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
+                // Only a new main key resets the key age, so an aborted rotation does not. Feature level 1 does not
+                // record this time.
+                command.plane() == InterfaceSlot.MAIN && FeatureLevelHandler.isAtLeast(tx, 2)
+                        ? tx.time
+                        : node.keyState().since());
+        setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
+        PresharedKeyHandler.deleteUnusedSecrets(tx);
+        resumeWaiting(tx);
+        return HandlerResult.accepted(node.id(), "new key on plane " + command.plane() + ": " + command.key());
+    }
+
+    static HandlerResult advance(StateTransaction tx, AdvanceRotation command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        KeyRotation rotation = node.rotation();
+        if (rotation == null || rotation.phase() != command.from()) {
+            return wrongPhase(node, command.from());
+        }
+        Phase next = command.abort() ? afterAbort(command.from()) : afterSuccess(command.from());
+        if (next == command.from()) {
+            return wrongPhase(node, command.from());
+        }
+        setPhase(tx, node, next);
+        resumeWaiting(tx);
+        return HandlerResult.accepted(
+                node.id(),
+                (command.abort() ? "given up in phase " : "ended phase ")
+                        + command.from()
+                        + (next == null ? ", rotation over" : ""));
+    }
+
+    /**
+     * Returns the next phase, null if the rotation is complete, or the same phase if only the rotating node can end it.
+     */
+    private static @Nullable Phase afterSuccess(Phase from) {
+        return switch (from) {
+            case MOVE_OUT -> Phase.REKEY_MAIN;
+            case MOVE_BACK -> null;
+            default -> from;
+        };
+    }
+
+    private static @Nullable Phase afterAbort(Phase from) {
+        return switch (from) {
+            case MOVE_OUT, REKEY_MAIN -> Phase.MOVE_BACK;
+            case MOVE_BACK -> from;
+            default -> null;
+        };
+    }
+
+    /** Advances rotations that were waiting for others. Must be called after any change that can unblock them. */
+    static void resumeWaiting(StateTransaction tx) {
+        if (!anyRotation(tx, KeyRotation::usesSpare)) {
+            moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);
+        }
+        if (!anyRotation(tx, rotation -> rotation.phase() == Phase.REKEY_SPARE)) {
+            moveAll(tx, Phase.READY, Phase.MOVE_OUT);
+        }
+    }
+
+    private static boolean anyRotation(StateTransaction tx, Predicate<KeyRotation> predicate) {
+        for (Node node : tx.nodes().values()) {
+            if (node.rotation() != null && predicate.test(node.rotation())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void moveAll(StateTransaction tx, Phase from, Phase to) {
+        for (Node node : tx.nodes().values()) {
+            if (node.rotation() != null && node.rotation().phase() == from) {
+                setPhase(tx, node, to);
+            }
+        }
+    }
+
+    private static void setPhase(StateTransaction tx, Node node, @Nullable Phase phase) {
+        KeyRotation current = node.rotation();
+        tx.updateNode(node.withRotation(
+                phase == null
+                        ? null
+                        : new KeyRotation(phase, current == null ? tx.time : current.began(), tx.revision)));
+    }
+
+    private static HandlerResult wrongPhase(Node node, Phase expectedPhase) {
+        KeyRotation rotation = node.rotation();
+        return HandlerResult.rejected(
+                node.id(),
+                Reason.ROTATION_WRONG_PHASE,
+                "node " + node.name()
+                        + (rotation == null ? " is not rotating its keys" : " is in phase " + rotation.phase())
+                        + ", not in " + expectedPhase);
+    }
+}

@@ -1,0 +1,158 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.Operator.AccessLevel;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks whether an actor is permitted to submit a command. The check runs inside the state machine, so an in-flight
+ * command from a node or operator that has just been removed is also rejected.
+ *
+ * <p>A node can change only itself, and a token holder can only join. Operators and managers can change everything
+ * except keys, pools and operators, which require an admin. Internal steps, such as bootstrap and advancing a rotation,
+ * are reserved for the system actor and the embedding application; recovery is reserved for the system actor.
+ *
+ * <p>Commands cannot escalate privileges: a manager holds the cluster's keys, so admitting one requires an admin or
+ * another manager. A manager can create an admin, in case the only admin credential was lost with a failed disk.
+ */
+final class PermissionChecker {
+
+    /**
+     * The subject of a command and the actors that are allowed to submit it.
+     *
+     * @param access the minimum access level of an operator; managers have {@link AccessLevel#OPERATOR}
+     * @param managers whether managers are allowed regardless of {@code access}
+     */
+    record PermissionRequirement(
+            Object subject,
+            @Nullable NodeId self,
+            boolean operators,
+            boolean tokens,
+            AccessLevel access,
+            boolean managers,
+            boolean systemOnly) {
+        PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
+            this(subject, self, operators, tokens, AccessLevel.OPERATOR, operators, false);
+        }
+
+        static PermissionRequirement system(Object subject) {
+            return new PermissionRequirement(subject, null, false, false);
+        }
+
+        static PermissionRequirement operators(Object subject) {
+            return new PermissionRequirement(subject, null, true, false);
+        }
+
+        static PermissionRequirement admins(Object subject) {
+            return new PermissionRequirement(subject, null, true, false, AccessLevel.ADMIN, false, false);
+        }
+
+        static PermissionRequirement operatorsOrSelf(NodeId node) {
+            return new PermissionRequirement(node, node, true, false);
+        }
+
+        static PermissionRequirement self(NodeId node) {
+            return new PermissionRequirement(node, node, false, false);
+        }
+
+        PermissionRequirement allowingManagers() {
+            return new PermissionRequirement(subject, self, operators, tokens, access, true, systemOnly);
+        }
+
+        PermissionRequirement requiringAdmin() {
+            return new PermissionRequirement(subject, self, operators, tokens, AccessLevel.ADMIN, managers, systemOnly);
+        }
+    }
+
+    private PermissionChecker() {}
+
+    static HandlerResult check(StateTransaction tx, Actor actor, Command command) {
+        PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
+        boolean admitsManager =
+                FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION) && admitsManager(tx, command);
+        boolean allowsManagers = command instanceof Command.CreateOperator
+                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE);
+        PermissionRequirement requirement = admitsManager
+                ? baseRequirement.requiringAdmin()
+                : allowsManagers ? baseRequirement.allowingManagers() : baseRequirement;
+        boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
+        if (tx.cluster == null && !bootstrap) {
+            return HandlerResult.rejected(
+                    requirement.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
+        }
+        if (isAllowed(tx, actor, requirement)) {
+            HandlerResult levelRejection = FeatureLevelHandler.validate(tx, requirement.subject(), command);
+            return levelRejection == null ? HandlerResult.accepted(requirement.subject(), "") : levelRejection;
+        }
+        return HandlerResult.rejected(
+                requirement.subject(),
+                Reason.NOT_ALLOWED,
+                admitsManager
+                        ? "only an admin lets managers in, since they have the keys of the cluster"
+                        : "this credential may not do that; use one that may");
+    }
+
+    static HandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
+        tx.events.add(new Event.RefusalRecorded());
+        return HandlerResult.accepted(
+                command.subject(),
+                "refused " + command.count() + " times: " + command.reason().slug());
+    }
+
+    private static boolean admitsManager(StateTransaction tx, Command command) {
+        if (command instanceof InternalCommand.CreateToken create) {
+            return create.role() == Role.MGMT;
+        }
+        NodeId admittedId = command instanceof Command.ApproveNode approve
+                ? approve.node()
+                : command instanceof Command.ReleaseNode release ? release.node() : null;
+        Node node = admittedId == null ? null : tx.nodes().get(admittedId);
+        return node != null && node.isManager();
+    }
+
+    private static boolean isAllowed(StateTransaction tx, Actor actor, PermissionRequirement requirement) {
+        return switch (actor.kind()) {
+            case SYSTEM -> true;
+            case APPLICATION -> !requirement.systemOnly();
+            case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
+            case PERSON -> requirement.operators() && isUser(tx, actor.id(), requirement.access());
+            case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
+            case PEER -> isSelf(actor, requirement);
+            case TOKEN -> requirement.tokens();
+        };
+    }
+
+    private static boolean isSelf(Actor actor, PermissionRequirement requirement) {
+        return requirement.self() != null && requirement.self().text().equals(actor.id());
+    }
+
+    private static boolean isOperator(StateTransaction tx, String id, AccessLevel minAccess) {
+        Operator operator = OperatorId.isValid(id) ? tx.operators.get(new OperatorId(id)) : null;
+        return operator != null && operator.access().compareTo(minAccess) >= 0;
+    }
+
+    /**
+     * Returns whether a signed-in user has the required access level. Users are not stored in the state, so this trusts
+     * the manager that verified the provider's token.
+     */
+    private static boolean isUser(StateTransaction tx, String id, AccessLevel minAccess) {
+        return tx.cluster != null
+                && tx.cluster.provider() != null
+                && Stream.of(AccessLevel.values())
+                        .anyMatch(access -> access.compareTo(minAccess) >= 0 && id.startsWith(access.text() + ":"));
+    }
+
+    private static boolean isActiveManager(StateTransaction tx, String id) {
+        Node node = NodeId.isValid(id) ? tx.nodes().get(new NodeId(id)) : null;
+        return node != null && node.isManager() && node.isActive();
+    }
+}

@@ -1,0 +1,105 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.PresharedKeyState;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
+import java.util.TreeSet;
+
+/**
+ * Manages the cluster secrets from which PSKs are derived; see {@link PresharedKeyState}. A secret is retained while
+ * its generation is active or any node key refers to it.
+ */
+public final class PresharedKeyHandler {
+    private static final String PREFIX = "preshared-key-";
+
+    /** The maximum size of a sealed secret, in bytes. */
+    private static final int MAX_BYTES = 8192;
+
+    private PresharedKeyHandler() {}
+
+    /** Returns the name under which the secret of the given generation is stored. */
+    public static String secretName(int generation) {
+        return PREFIX + generation;
+    }
+
+    static HandlerResult set(StateTransaction tx, SetPresharedKeys command) {
+        String subject = "pre-shared keys";
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        PresharedKeyState current = cluster.presharedKeys();
+        Bytes secret = command.secret();
+        boolean enable = secret != null;
+        if (enable == current.on()) {
+            tx.events.add(new Event.PresharedKeysSet(current));
+            return HandlerResult.accepted(subject, (enable ? "on" : "off") + " already");
+        }
+        int expectedGeneration = enable ? current.generation() + 1 : current.generation();
+        if (command.generation() != expectedGeneration) {
+            return HandlerResult.rejected(
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    "the pre-shared keys are of generation " + current.generation() + " by now; ask again");
+        }
+        if (secret != null) {
+            if (command.sealing() != tx.sealing.generation()) {
+                return HandlerResult.rejected(
+                        subject, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+            }
+            if (secret.length() == 0 || secret.length() > MAX_BYTES) {
+                return HandlerResult.rejected(subject, Reason.INVALID, "a secret has 1 to " + MAX_BYTES + " bytes");
+            }
+            tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
+        }
+        PresharedKeyState newState = new PresharedKeyState(expectedGeneration, enable);
+        tx.cluster = cluster.withPresharedKeys(newState);
+        deleteUnusedSecrets(tx);
+        tx.events.add(new Event.PresharedKeysSet(newState));
+        return HandlerResult.accepted(subject, enable ? "on, generation " + expectedGeneration : "off");
+    }
+
+    /**
+     * Returns the keys of a joining node with the active PSK generation, ignoring any generation that the node
+     * supplied.
+     */
+    static NodeKeys withActiveGeneration(StateTransaction tx, NodeKeys keys) {
+        return keys.withGeneration(activeGeneration(tx));
+    }
+
+    /** Returns the PSK generation for newly published keys, or 0 if PSKs are disabled. */
+    static int activeGeneration(StateTransaction tx) {
+        return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
+    }
+
+    /**
+     * Deletes the secrets that no key refers to. Must be called after any change that can remove the last reference.
+     */
+    static void deleteUnusedSecrets(StateTransaction tx) {
+        TreeSet<String> unused = new TreeSet<>();
+        for (String name : tx.secrets.tailMap(PREFIX).keySet()) {
+            if (!name.startsWith(PREFIX)) {
+                break;
+            }
+            unused.add(name);
+        }
+        unused.remove(secretName(activeGeneration(tx)));
+        if (unused.isEmpty()) {
+            return;
+        }
+        for (Node node : tx.nodes().values()) {
+            for (InterfaceSlot slot : InterfaceSlot.values()) {
+                unused.remove(secretName(node.keys().generation(slot)));
+            }
+        }
+        for (String name : unused) {
+            tx.secrets = tx.secrets.minus(name);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Command.QuarantineNode;
+import io.wgfabric.api.Command.ReleaseNode;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Token;
+import io.wgfabric.core.state.InternalCommand.EndQuarantine;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that quarantine and release nodes. */
+final class QuarantineHandler {
+    /** The status cause of a node whose quarantine has expired. */
+    static final String EXPIRED_CAUSE = "its quarantine was over";
+
+    private static final Duration MIN_DURATION = Duration.ofSeconds(1);
+
+    private QuarantineHandler() {}
+
+    static HandlerResult quarantine(StateTransaction tx, QuarantineNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
+            return NodeHandler.reasonTooLong(node.id());
+        }
+        Duration period = command.period();
+        if (period != null
+                && (period.compareTo(MIN_DURATION) < 0 || period.compareTo(Limits.MAX_QUARANTINE_DURATION) > 0)) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.INVALID,
+                    "a quarantine that ends by itself lasts between 1 second and "
+                            + Limits.MAX_QUARANTINE_DURATION.toDays() + " days");
+        }
+        if (node.isPending()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name() + " waits for approval and is in no configuration; to be rid of it, remove"
+                            + " it");
+        }
+        if (node.isQuarantined() && node.status().until() == null) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name() + " is quarantined already: "
+                            + node.status().cause());
+        }
+        if (NodeHandler.isLastActiveManager(tx, node)) {
+            return NodeHandler.lastManagerRejection(node.id(), "quarantined");
+        }
+        Instant until = period == null ? null : tx.time.plus(period).truncatedTo(ChronoUnit.MILLIS);
+        applyQuarantine(tx, node, command.reason(), until);
+        if (node.rotation() != null) {
+            KeyRotationHandler.resumeWaiting(tx);
+        }
+        return HandlerResult.accepted(
+                node.id(), until == null ? command.reason() : command.reason() + "; until " + until);
+    }
+
+    /**
+     * Indefinitely quarantines all nodes that joined with a token, including pending nodes and those with a timed
+     * quarantine. Costs O(k log n) for k of n nodes, plus a scan of all nodes if this aborts a key rotation.
+     *
+     * @return the detail text for the audit log
+     */
+    static String quarantineJoinedNodes(StateTransaction tx, Token token) {
+        String reason = "its token " + token.id() + " was revoked";
+        int count = 0;
+        boolean skippedLastManager = false;
+        boolean abortedRotation = false;
+        for (NodeId id : token.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || (node.isQuarantined() && node.status().until() == null)) {
+                continue;
+            }
+            if (NodeHandler.isLastActiveManager(tx, node)) {
+                skippedLastManager = true;
+                continue;
+            }
+            abortedRotation |= node.rotation() != null;
+            applyQuarantine(tx, node, reason, null);
+            count++;
+        }
+        if (abortedRotation) {
+            KeyRotationHandler.resumeWaiting(tx);
+        }
+        return "quarantined " + count + " nodes" + (skippedLastManager ? ", but not the last manager" : "");
+    }
+
+    private static void applyQuarantine(StateTransaction tx, Node node, String reason, @Nullable Instant until) {
+        tx.updateNode(node.withRotation(null).withState(Node.State.QUARANTINED, tx.time, reason, until, tx.actor));
+        RoutingHandler.failOverRoutes(tx, node);
+    }
+
+    static HandlerResult release(StateTransaction tx, ReleaseNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (!node.isQuarantined()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name() + " is not quarantined"
+                            + (node.isPending() ? "; it waits for approval: fabric node approve" : ""));
+        }
+        activate(tx, node, "released");
+        return HandlerResult.accepted(node.id(), "");
+    }
+
+    static HandlerResult expire(StateTransaction tx, EndQuarantine command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (!node.isQuarantined()
+                || !command.until().equals(node.status().until())
+                || tx.time.isBefore(command.until())) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    "node " + node.name() + " is in no quarantine that was to end by " + command.until());
+        }
+        activate(tx, node, EXPIRED_CAUSE);
+        return HandlerResult.accepted(
+                node.id(), "quarantined for: " + node.status().cause());
+    }
+
+    private static void activate(StateTransaction tx, Node node, String cause) {
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, cause, null, tx.actor));
+    }
+}

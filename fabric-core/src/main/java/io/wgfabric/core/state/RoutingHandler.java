@@ -1,0 +1,303 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.ApproveRoutes;
+import io.wgfabric.api.Command.SetHub;
+import io.wgfabric.api.Command.SetMeshPolicy;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeRouting;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.state.InternalCommand.OfferRoutes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands for mesh settings, hubs and subnet routes. */
+final class RoutingHandler {
+    /**
+     * The prefixes that cannot be advertised: "this host" and loopback (RFC 1122 section 3.2.1.3), link-local (RFC
+     * 3927, RFC 4291 section 2.4) and multicast.
+     */
+    private static final List<Prefix> NON_ROUTABLE_PREFIXES = List.of(
+            Prefix.parse("0.0.0.0/8"),
+            Prefix.parse("127.0.0.0/8"),
+            Prefix.parse("169.254.0.0/16"),
+            Prefix.parse("224.0.0.0/4"),
+            Prefix.parse("::/127"),
+            Prefix.parse("fe80::/10"),
+            Prefix.parse("ff00::/8"));
+
+    private RoutingHandler() {}
+
+    static HandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null) {
+            throw new IllegalStateException("permissions ask for a cluster first");
+        }
+        boolean hubTopology = command.policy().topology() == Topology.HUB;
+        if (hubTopology && tx.nodes().values().stream().noneMatch(RoutingHandler::isHub)) {
+            return HandlerResult.rejected(
+                    "mesh",
+                    Reason.INVALID,
+                    "no node could be a hub: one that the others can reach has to be told so, with 'fabric node hub'");
+        }
+        if (!hubTopology
+                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.TENANTS)
+                && TenantHandler.hasAnyTenant(cluster)) {
+            return HandlerResult.rejected(
+                    "mesh",
+                    Reason.INVALID,
+                    "in a mesh the tenants would see each other; take their rules out of the access policy first");
+        }
+        tx.cluster = cluster.withMeshSettings(command.policy());
+        tx.events.add(new Event.MeshPolicySet(command.policy()));
+        return HandlerResult.accepted(
+                "mesh",
+                "topology " + command.policy().topology().text() + ", keys rotated "
+                        + (command.policy().rotateEvery() == null
+                                ? "when asked for"
+                                : "every " + command.policy().rotateEvery().toSeconds() + " s"));
+    }
+
+    static HandlerResult setHub(StateTransaction tx, SetHub command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (command.hub() && node.endpoints().addresses().isEmpty()) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.INVALID,
+                    "node " + node.name() + " offers no address at which others reach it; a hub needs one");
+        }
+        if (command.hub()
+                && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
+                && !consentsToHubRole(tx, node, node.routing())) {
+            return HandlerResult.rejected(
+                    node.id(),
+                    Reason.INVALID,
+                    "node " + node.name() + " does not offer to forward for others; who runs that machine says"
+                            + " 'fabric peer offer hub' there");
+        }
+        if (!command.hub() && isLastHub(tx, node)) {
+            return lastHubRejection(node);
+        }
+        tx.updateNode(node.withRouting(node.routing().withHub(command.hub())));
+        return HandlerResult.accepted(node.id(), command.hub() ? "is a hub" : "is no hub");
+    }
+
+    static HandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
+        return HandlerResult.accepted(
+                node.id(),
+                command.bypassed() ? "its agent is silent, so spokes use other hubs" : "spokes may use it again");
+    }
+
+    private static HandlerResult lastHubRejection(Node node) {
+        return HandlerResult.rejected(
+                node.id(),
+                Reason.INVALID,
+                "node " + node.name() + " is the last hub of a cluster that needs one; make another one first");
+    }
+
+    /**
+     * Returns whether the node's administrator has agreed to it being a hub, either by advertising a pool or by running
+     * a manager.
+     */
+    private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRouting routing) {
+        return node.isManager()
+                || pools(tx).stream().anyMatch(pool -> routing.offered().contains(pool));
+    }
+
+    private static List<Prefix> pools(StateTransaction tx) {
+        return tx.cluster == null ? List.of() : tx.cluster.pools();
+    }
+
+    private static boolean isLastHub(StateTransaction tx, Node node) {
+        Cluster cluster = tx.cluster;
+        return cluster != null
+                && cluster.meshSettings().topology() == Topology.HUB
+                && isHub(node)
+                && tx.nodes().values().stream().filter(RoutingHandler::isHub).count() == 1;
+    }
+
+    private static boolean isHub(Node node) {
+        return node.isActive() && node.isHub();
+    }
+
+    static HandlerResult advertise(StateTransaction tx, OfferRoutes command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        String error = validateRoutes(tx, command.networks());
+        if (error != null) {
+            return HandlerResult.rejected(node.id(), Reason.INVALID, error);
+        }
+        NodeRouting routing = node.routing().withAdvertised(command.networks());
+        boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
+        if (withdrewConsent && isLastHub(tx, node)) {
+            return lastHubRejection(node);
+        }
+        tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
+        return HandlerResult.accepted(node.id(), "offers " + command.networks());
+    }
+
+    private static @Nullable String validateRoutes(StateTransaction tx, List<Prefix> networks) {
+        if (networks.size() > Limits.MAX_ROUTES) {
+            return "a node forwards to at most " + Limits.MAX_ROUTES + " networks";
+        }
+        if (new TreeSet<>(networks).size() < networks.size()) {
+            return "a network is named twice";
+        }
+        List<Prefix> pools = pools(tx);
+        boolean poolAdvertisementAllowed = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
+        for (Prefix network : networks) {
+            if (network.length() == 0 || (poolAdvertisementAllowed && pools.contains(network))) {
+                // A default route (exit node) yields to more specific routes, so it may overlap pools. Advertising a
+                // pool itself signals consent to be a hub.
+                continue;
+            }
+            for (Prefix pool : pools) {
+                if (pool.overlaps(network)) {
+                    return network + " overlaps with the cluster's pool " + pool;
+                }
+            }
+            Address address = network.address();
+            if (NON_ROUTABLE_PREFIXES.stream()
+                    .anyMatch(nonRoutable -> nonRoutable.isV4() == network.isV4() && nonRoutable.contains(address))) {
+                return network + " is not routed between hosts";
+            }
+        }
+        return null;
+    }
+
+    static HandlerResult approve(StateTransaction tx, ApproveRoutes command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
+            return HandlerResult.rejected(node.id(), Reason.INVALID, "a network is named twice");
+        }
+        if (node.isDevice()) {
+            // A device cannot advertise routes, so the operator's approval also advertises them.
+            String error = command.networks().stream().anyMatch(network -> network.length() == 0)
+                    ? "an exit node needs an agent"
+                    : validateRoutes(tx, command.networks());
+            if (error != null) {
+                return HandlerResult.rejected(node.id(), Reason.INVALID, error);
+            }
+            node = node.withRouting(node.routing().withAdvertised(command.networks()));
+        }
+        List<Prefix> standby = new ArrayList<>();
+        for (Prefix network : command.networks()) {
+            if (FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
+                    && pools(tx).contains(network)) {
+                return HandlerResult.rejected(
+                        node.id(),
+                        Reason.INVALID,
+                        network + " is the fabric itself; to have " + node.name()
+                                + " forward there for others: fabric node hub " + node.name());
+            }
+            if (!node.routing().offered().contains(network)) {
+                return HandlerResult.rejected(
+                        node.id(),
+                        Reason.INVALID,
+                        "node " + node.name() + " does not offer " + network + "; it offers "
+                                + node.routing().offered());
+            }
+            if (network.length() == 0 || node.routing().approved().contains(network)) {
+                // Multiple exit nodes are allowed, because each node selects its own.
+                continue;
+            }
+            for (Node other : tx.nodes().values()) {
+                String overlap = command.sameSite() != null || other.id().equals(node.id())
+                        ? null
+                        : checkOverlap(tx, network, other);
+                if (overlap != null) {
+                    return HandlerResult.rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
+                }
+                if (other.routing().activeRoutes().contains(network)) {
+                    standby.add(network);
+                }
+            }
+        }
+        NodeRouting routing = node.routing().withApproved(command.networks());
+        for (Prefix network : standby) {
+            routing = routing.withActiveRoute(network, false);
+        }
+        tx.updateNode(node.withRouting(routing));
+        return HandlerResult.accepted(node.id(), "routes " + command.networks());
+    }
+
+    /** Returns an error message if a route conflicts with another node's approved routes, otherwise null. */
+    private static @Nullable String checkOverlap(StateTransaction tx, Prefix network, Node other) {
+        List<Prefix> approved = other.routing().approved();
+        if (!FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
+            return approved.contains(network) ? network + " is routed through node " + other.id() + " already" : null;
+        }
+        return approved.stream()
+                .filter(route -> route.length() > 0 && route.overlaps(network))
+                .findFirst()
+                .map(route -> network + " overlaps with " + route + " behind " + other.name()
+                        + "; if both lead to the same machines, approve it with --same-site, else renumber one site")
+                .orElse(null);
+    }
+
+    /**
+     * Fails over the active routes of a departing router to its standbys in the same transaction. A subnet that is
+     * missing from the netmap is not routed into the fabric, so its packets would leave unencrypted.
+     */
+    static void failOverRoutes(StateTransaction tx, Node departing) {
+        for (Prefix network : departing.routing().activeRoutes()) {
+            tx.nodes().values().stream()
+                    .filter(node -> node.isActive()
+                            && node.routing().approved().contains(network)
+                            && !node.routing().activeRoutes().contains(network))
+                    .findFirst()
+                    .ifPresent(standby -> activateRouter(tx, new InternalCommand.UseRouter(standby.id(), network)));
+        }
+    }
+
+    static HandlerResult activateRouter(StateTransaction tx, InternalCommand.UseRouter command) {
+        Node node = tx.nodes().get(command.node());
+        Prefix network = command.network();
+        if (node == null
+                || !node.isActive()
+                || network.length() == 0
+                || !node.routing().approved().contains(network)) {
+            return HandlerResult.rejected(
+                    command.node(), Reason.NODE_WRONG_STATE, "this node does not stand by for " + network);
+        }
+        for (Node router : tx.nodes().values()) {
+            if (router.routing().approved().contains(network)) {
+                tx.updateNode(router.withRouting(
+                        router.routing().withActiveRoute(network, router.id().equals(node.id()))));
+            }
+        }
+        return HandlerResult.accepted(node.id(), "carries " + network);
+    }
+
+    /** Returns an approved subnet route that overlaps the given pool, or null if there is none. */
+    static @Nullable Prefix findOverlappingRoute(StateTransaction tx, Prefix pool) {
+        for (Node node : tx.nodes().values()) {
+            for (Prefix network : node.routing().approved()) {
+                if (network.length() > 0 && network.overlaps(pool)) {
+                    return network;
+                }
+            }
+        }
+        return null;
+    }
+}

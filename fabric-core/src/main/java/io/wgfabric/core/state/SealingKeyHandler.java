@@ -1,0 +1,69 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.pcollections.TreePMap;
+
+/**
+ * Handles sealing key rotation. A rotation must re-encrypt every secret and wrap the new key for exactly the active
+ * managers.
+ */
+final class SealingKeyHandler {
+    /** The maximum size of a sealed secret or wrapped key, in bytes. */
+    private static final int MAX_BYTES = 8192;
+
+    private SealingKeyHandler() {}
+
+    static HandlerResult rotate(StateTransaction tx, RotateSealingKey command) {
+        String subject = "generation " + command.generation();
+        int nextGeneration = tx.sealing.generation() + 1;
+        if (command.generation() != nextGeneration) {
+            return HandlerResult.rejected(
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    "the sealing key is of generation " + tx.sealing.generation() + " by now; ask again");
+        }
+        if (!command.secrets().keySet().equals(tx.secrets.keySet())
+                || !haveValidLengths(command.secrets().values())
+                || !haveValidLengths(command.wrapped().values())) {
+            return HandlerResult.rejected(
+                    subject, Reason.INVALID, "a rotation seals every secret of the cluster again, and no other");
+        }
+        TreeMap<NodeId, Node> managers = new TreeMap<>();
+        for (Node node : tx.nodes().values()) {
+            if (node.isManager() && node.isActive()) {
+                managers.put(node.id(), node);
+            }
+        }
+        for (Node manager : managers.values()) {
+            if (manager.services() == null || manager.services().key() == null) {
+                return HandlerResult.rejected(
+                        subject,
+                        Reason.SEALING_OUTDATED,
+                        "manager " + manager.name() + " has told no key for it yet; it does once it runs this version");
+            }
+        }
+        if (!command.wrapped().keySet().equals(managers.keySet())) {
+            return HandlerResult.rejected(
+                    subject, Reason.SEALING_OUTDATED, "the managers are others by now than the key is for; ask again");
+        }
+        tx.secrets = TreePMap.from(command.secrets());
+        tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
+        tx.events.add(new Event.SealingKeyRotated(nextGeneration));
+        return HandlerResult.accepted(subject, "for " + managers.size() + " managers");
+    }
+
+    /** Returns whether all values are non-null and of a valid length. A decoded command can contain null values. */
+    private static boolean haveValidLengths(Collection<Bytes> values) {
+        return values.stream()
+                .allMatch(value -> Objects.nonNull(value) && value.length() > 0 && value.length() <= MAX_BYTES);
+    }
+}

@@ -1,0 +1,182 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the three steps of signing key rotation: publish the new key, activate it, and retire the old key. A manager
+ * that has applied the previous step trusts what any other manager signs.
+ */
+public final class SigningKeyHandler {
+    /** The maximum size of a sealed key, public key or certificate, in bytes. */
+    private static final int MAX_BYTES = 8192;
+
+    private SigningKeyHandler() {}
+
+    /**
+     * Returns the name under which a key is stored. Generation 1 has no suffix, for compatibility with existing states.
+     */
+    public static String keyName(SigningKeyType key, int generation) {
+        return key.text() + "-key" + (generation == 1 ? "" : "-" + generation);
+    }
+
+    /** Returns the name under which a new CA's cross-signed certificate is stored until the previous CA is retired. */
+    public static String crossCertificateName(int generation) {
+        return "authority-cross-" + generation;
+    }
+
+    /**
+     * Returns the name under which a new CA's certificate for the netmap signing key is stored until that CA is
+     * activated.
+     */
+    private static String signerCertificateName(int generation) {
+        return "authority-signer-" + generation;
+    }
+
+    static String subject(SigningKeyType key, int generation) {
+        return key.text() + " key " + generation;
+    }
+
+    static HandlerResult rotate(StateTransaction tx, RotateSigningKey command) {
+        String subject = subject(command.key(), command.generation());
+        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        if (!generations.isStable()) {
+            return HandlerResult.rejected(
+                    subject,
+                    Reason.SIGNING_KEY_OUTDATED,
+                    "the rotation from key " + generations.oldest()
+                            + " is not over; see 'fabric key list', and end it with" + " 'fabric key retire "
+                            + command.key().text() + "'");
+        }
+        if (command.generation() != generations.newest() + 1) {
+            return outdated(subject, generations);
+        }
+        if (!hasNoConflictingRotation(tx, command.key())) {
+            return HandlerResult.rejected(
+                    subject,
+                    Reason.SIGNING_KEY_OUTDATED,
+                    "the authority certifies the key for configurations: while one of the two is rotated the other is"
+                            + " not; see 'fabric key list'");
+        }
+        if (command.sealing() != tx.sealing.generation()) {
+            return HandlerResult.rejected(
+                    subject, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+        }
+        if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
+            return HandlerResult.rejected(subject, Reason.INVALID, "a key has 1 to " + MAX_BYTES + " bytes");
+        }
+        boolean isCa = command.key() == SigningKeyType.AUTHORITY;
+        Bytes cross = command.cross();
+        Bytes signer = command.signer();
+        if (isCa
+                ? !hasValidLength(cross) || !hasValidLength(signer)
+                : cross != null || signer != null || command.signerOf() != 0) {
+            return HandlerResult.rejected(
+                    subject, Reason.INVALID, "an authority, and nothing else, comes with two certificates more");
+        }
+        if (isCa
+                && command.signerOf()
+                        != generationsOf(tx, SigningKeyType.CONFIG).used()) {
+            return HandlerResult.rejected(
+                    subject,
+                    Reason.SIGNING_KEY_OUTDATED,
+                    "the key for configurations was rotated in the meantime; ask again");
+        }
+        if (cross != null && signer != null) {
+            tx.publicKeys = tx.publicKeys
+                    .plus(crossCertificateName(command.generation()), cross)
+                    .plus(signerCertificateName(command.generation()), signer);
+        }
+        String name = keyName(command.key(), command.generation());
+        tx.secrets = tx.secrets.plus(name, command.secret());
+        tx.publicKeys = tx.publicKeys.plus(name, command.publicKey());
+        return updateGenerations(tx, command.key(), generations.withNextPublished(tx.time), subject, "known");
+    }
+
+    static HandlerResult activate(StateTransaction tx, UseSigningKey command) {
+        String subject = subject(command.key(), command.generation());
+        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        if (command.generation() != generations.newest() || generations.used() == generations.newest()) {
+            return outdated(subject, generations);
+        }
+        tx.secrets = tx.secrets.minus(keyName(command.key(), generations.used()));
+        if (command.key() == SigningKeyType.AUTHORITY) {
+            String signer = keyName(
+                    SigningKeyType.CONFIG,
+                    generationsOf(tx, SigningKeyType.CONFIG).used());
+            tx.publicKeys = tx.publicKeys
+                    .plus(signer, requirePublicKey(tx, signerCertificateName(generations.newest())))
+                    .minus(signerCertificateName(generations.newest()));
+        }
+        return updateGenerations(tx, command.key(), generations.withNextActive(tx.time), subject, "used");
+    }
+
+    static HandlerResult retire(StateTransaction tx, RetireSigningKey command) {
+        String subject = subject(command.key(), command.generation());
+        SigningKeyGenerations generations = generationsOf(tx, command.key());
+        if (command.generation() != generations.oldest() || generations.oldest() == generations.used()) {
+            return outdated(subject, generations);
+        }
+        if (command.key() == SigningKeyType.AUTHORITY) {
+            replaceCa(tx, generations.used());
+        } else {
+            tx.publicKeys = tx.publicKeys.minus(keyName(command.key(), generations.oldest()));
+        }
+        // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
+        int revokedCount =
+                command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
+        String detail = "retired" + (revokedCount == 0 ? "" : ", with " + revokedCount + " tokens that rely on it");
+        return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
+    }
+
+    /** Makes the remaining CA the cluster's CA. */
+    private static void replaceCa(StateTransaction tx, int generation) {
+        String name = keyName(SigningKeyType.AUTHORITY, generation);
+        tx.cluster = Objects.requireNonNull(tx.cluster).withCaCertificate(requirePublicKey(tx, name));
+        tx.publicKeys = tx.publicKeys.minus(name).minus(crossCertificateName(generation));
+    }
+
+    /** Returns a public key or certificate that an earlier rotation step stored. */
+    private static Bytes requirePublicKey(StateTransaction tx, String name) {
+        return Objects.requireNonNull(tx.publicKeys.get(name), name);
+    }
+
+    private static boolean hasNoConflictingRotation(StateTransaction tx, SigningKeyType key) {
+        return switch (key) {
+            case TOKEN -> true;
+            case CONFIG -> generationsOf(tx, SigningKeyType.AUTHORITY).isStable();
+            case AUTHORITY -> generationsOf(tx, SigningKeyType.CONFIG).isStable();
+        };
+    }
+
+    private static HandlerResult updateGenerations(
+            StateTransaction tx, SigningKeyType key, SigningKeyGenerations generations, String subject, String detail) {
+        tx.signing = tx.signing.plus(key, generations);
+        tx.events.add(new Event.SigningKeyChanged(key, generations));
+        return HandlerResult.accepted(subject, detail);
+    }
+
+    private static SigningKeyGenerations generationsOf(StateTransaction tx, SigningKeyType key) {
+        return tx.signing.getOrDefault(key, SigningKeyGenerations.INITIAL);
+    }
+
+    private static HandlerResult outdated(String subject, SigningKeyGenerations generations) {
+        return HandlerResult.rejected(
+                subject,
+                Reason.SIGNING_KEY_OUTDATED,
+                "key " + generations.used() + " is used, " + generations.oldest() + " is the oldest and "
+                        + generations.newest() + " the newest; see 'fabric key list'");
+    }
+
+    private static boolean hasValidLength(@Nullable Bytes value) {
+        return value != null && value.length() > 0 && value.length() <= MAX_BYTES;
+    }
+}

@@ -1,0 +1,155 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RemovedNode;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.Token;
+import io.wgfabric.api.TokenId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+/**
+ * A mutable working copy of the state to which one command is applied. It keeps the indexes consistent. Confined to a
+ * single call of {@link FabricStateMachine#apply}.
+ */
+final class StateTransaction {
+    final Revision revision;
+    final Actor actor;
+    final List<Event> events = new ArrayList<>();
+
+    Instant time;
+
+    @Nullable Cluster cluster;
+
+    TreePMap<String, Bytes> secrets;
+    TreePMap<String, Bytes> publicKeys;
+    SealingKeyState sealing;
+    TreePMap<SigningKeyType, SigningKeyGenerations> signing;
+    TreePMap<OperatorId, Operator> operators;
+    NodeTable nodeTable;
+    TreePMap<TokenId, Token> tokens;
+    AddressAllocator addresses;
+    private TreePMap<NodeId, Revision> removedManagers;
+    TombstoneTable removedNodes;
+
+    StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
+        this.revision = revision;
+        this.time = time;
+        this.actor = actor;
+        cluster = state.cluster();
+        secrets = state.keyring().secrets();
+        publicKeys = state.keyring().publicKeys();
+        sealing = state.keyring().sealing();
+        signing = state.keyring().signing();
+        operators = state.operators();
+        nodeTable = state.nodeTable();
+        tokens = state.tokens();
+        addresses = state.addresses();
+        removedManagers = state.removed().managers();
+        removedNodes = state.removed().nodes();
+    }
+
+    FabricState toState(IdempotencyTable requests, AuditChain audit, AuditChain routineAudit) {
+        return new FabricState(
+                revision,
+                time,
+                cluster,
+                new FabricState.Keyring(secrets, publicKeys, sealing, signing),
+                operators,
+                nodeTable,
+                new FabricState.RemovalHistory(removedManagers, removedNodes),
+                tokens,
+                addresses,
+                requests,
+                audit,
+                routineAudit);
+    }
+
+    TreePMap<NodeId, Node> nodes() {
+        return nodeTable.byId();
+    }
+
+    @Nullable NodeId ownerOf(PublicKey key) {
+        return nodeTable.keys().get(key);
+    }
+
+    @Nullable NodeId ownerOf(NodeName name) {
+        return nodeTable.names().get(name);
+    }
+
+    void addNode(Node node) {
+        nodeTable = nodeTable.plus(node);
+        removedManagers = removedManagers.minus(node.id());
+        removedNodes = removedNodes.without(node.id());
+
+        events.add(new Event.NodeJoined(node.id()));
+    }
+
+    /** Replaces the existing node that has the same ID. */
+    void updateNode(Node node) {
+        if (!nodes().containsKey(node.id())) {
+            throw new IllegalStateException("only a member can be changed");
+        }
+        nodeTable = nodeTable.plus(node);
+        events.add(new Event.NodeChanged(node.id()));
+    }
+
+    /**
+     * Removes a node, releases its addresses and records a tombstone.
+     *
+     * @param cause the human-readable reason
+     */
+    void removeNode(Node node, String cause) {
+        nodeTable = nodeTable.minus(node);
+        secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
+        for (Address address : node.addresses()) {
+            addresses = addresses.release(address, time.plus(Limits.ADDRESS_COOL_DOWN));
+        }
+        Token token = node.token() == null ? null : tokens.get(node.token());
+        if (token != null) {
+            tokens = tokens.plus(token.id(), token.withNodes(joinedNodes(token).minus(node.id())));
+        }
+        if (node.isManager()) {
+            recordRemovedManager(node.id());
+        }
+        removedNodes = removedNodes.plus(new RemovedNode(node, time, cause, actor));
+        events.add(new Event.NodeLeft(node.id()));
+    }
+
+    /**
+     * Returns the nodes that joined with a token as a persistent set with O(log n) updates. A decoded snapshot uses a
+     * different set type.
+     */
+    static TreePSet<NodeId> joinedNodes(Token token) {
+        return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
+    }
+
+    private void recordRemovedManager(NodeId manager) {
+        removedManagers = removedManagers.plus(manager, revision);
+        if (removedManagers.size() > Limits.MAX_REMOVED_MANAGERS) {
+            removedManagers =
+                    removedManagers.minus(Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue())
+                            .getKey());
+        }
+    }
+}

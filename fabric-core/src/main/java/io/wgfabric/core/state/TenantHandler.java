@@ -1,0 +1,70 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.MeshSettings;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Selector;
+import io.wgfabric.api.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
+public final class TenantHandler {
+    /** The prefix of tenant tags. */
+    public static final String TAG_PREFIX = "tenant:";
+
+    private TenantHandler() {}
+
+    /** Returns whether the nodes with the given tag already form a tenant. */
+    public static boolean hasTenant(Cluster cluster, String tag) {
+        return cluster.meshSettings().topology() == Topology.HUB
+                && rules(cluster).contains(tenantRule(tag));
+    }
+
+    static boolean hasAnyTenant(Cluster cluster) {
+        return rules(cluster).stream()
+                .flatMap(rule -> rule.from().stream())
+                .anyMatch(
+                        from -> from.kind() == Selector.Kind.TAG && from.value().startsWith(TAG_PREFIX));
+    }
+
+    /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
+    static HandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
+        String tag = command.tag();
+        String error = TokenHandler.validate(Set.of(tag));
+        if (error != null) {
+            return HandlerResult.rejected("tenant", Reason.INVALID, error);
+        }
+        Cluster cluster = Objects.requireNonNull(tx.cluster);
+        if (cluster.meshSettings().topology() != Topology.HUB) {
+            MeshSettings hubSettings =
+                    new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
+            tx.cluster = cluster.withMeshSettings(hubSettings);
+            tx.events.add(new Event.MeshPolicySet(hubSettings));
+        }
+        List<AccessRule> rules = new ArrayList<>(rules(cluster));
+        if (rules.contains(tenantRule(tag))) {
+            return HandlerResult.accepted(tag, "it has its rule already");
+        }
+        rules.add(tenantRule(tag));
+        AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
+        HandlerResult result = AccessPolicyHandler.set(
+                tx, new Command.SetPolicy(new AccessPolicy(current.groups(), rules, current.tests())));
+        return result.rejection() == null ? HandlerResult.accepted(tag, "policy " + result.detail()) : result;
+    }
+
+    private static List<AccessRule> rules(Cluster cluster) {
+        return cluster.accessPolicy().map(AccessPolicy::rules).orElse(List.of());
+    }
+
+    private static AccessRule tenantRule(String tag) {
+        List<Selector> tenant = List.of(new Selector(Selector.Kind.TAG, tag));
+        return new AccessRule(tenant, tenant, null);
+    }
+}

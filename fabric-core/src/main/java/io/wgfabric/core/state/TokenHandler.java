@@ -1,0 +1,219 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Token;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Handles the creation, revocation and validation of join tokens. */
+final class TokenHandler {
+    private static final Instant MAX_NOT_BEFORE = CommandEnvelope.MAX_TIME;
+
+    private TokenHandler() {}
+
+    static HandlerResult create(StateTransaction tx, CreateToken command) {
+        String error = validate(command);
+        if (error != null) {
+            return HandlerResult.rejected(command.token(), Reason.INVALID, error);
+        }
+        Instant notBefore = command.notBefore() == null
+                ? tx.time.truncatedTo(ChronoUnit.SECONDS)
+                : command.notBefore().truncatedTo(ChronoUnit.SECONDS);
+        Instant expires = notBefore.plus(command.ttl());
+        if (!expires.isAfter(tx.time)) {
+            return HandlerResult.rejected(command.token(), Reason.INVALID, "the token would have expired already");
+        }
+        if (tx.tokens.containsKey(command.token())) {
+            return HandlerResult.rejected(
+                    command.token(), Reason.TOKEN_EXISTS, "this token id exists; ask for a new one");
+        }
+        if (command.address() != null) {
+            String addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
+            if (addressError != null) {
+                return HandlerResult.rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+            }
+        }
+        if (tx.tokens.size() >= Limits.MAX_TOKENS && !evictUnusableToken(tx)) {
+            return HandlerResult.rejected(
+                    command.token(),
+                    Reason.LIMIT_REACHED,
+                    "the cluster has " + Limits.MAX_TOKENS + " tokens that can still admit nodes; revoke some first");
+        }
+        if (command.address() != null) {
+            tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
+        }
+        tx.tokens = tx.tokens.plus(
+                command.token(),
+                new Token(
+                        command.token(),
+                        command.role(),
+                        tx.time,
+                        notBefore,
+                        expires,
+                        command.uses(),
+                        0,
+                        Collections.unmodifiableSortedSet(new TreeSet<>(command.tags())),
+                        command.address(),
+                        command.ephemeral(),
+                        null,
+                        TreePSet.empty(),
+                        command.approval(),
+                        command.grace()));
+        tx.events.add(new Event.TokenCreated(command.token()));
+        return HandlerResult.accepted(
+                command.token(),
+                "role " + command.role().text() + ", uses " + (command.uses() == 0 ? "unlimited" : command.uses())
+                        + ", expires " + expires
+                        + (command.approval() == null ? "" : ", its nodes wait for approval"));
+    }
+
+    /** Returns an error message if the tags are invalid, otherwise null. */
+    static @Nullable String validate(Set<String> tags) {
+        if (tags.size() > Limits.MAX_TAGS) {
+            return "a token or node has at most " + Limits.MAX_TAGS + " tags";
+        }
+        for (String tag : tags) {
+            if (tag.isEmpty()
+                    || tag.length() > Limits.MAX_TAG_LENGTH
+                    || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+                return "a tag is 1 to " + Limits.MAX_TAG_LENGTH + " printable characters without spaces";
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String validate(CreateToken command) {
+        Duration ttl = command.ttl();
+        Instant notBefore = command.notBefore();
+        if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(MAX_NOT_BEFORE))) {
+            return "a token's first moment lies between 1970 and 2200";
+        }
+        if (ttl.compareTo(Limits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
+            return "a token lives between 1 second and " + Limits.MAX_TOKEN_TTL.toDays() + " days";
+        }
+        if (command.uses() < 0 || command.uses() > Limits.MAX_TOKEN_USES) {
+            return "a token has 1 to " + Limits.MAX_TOKEN_USES + " uses, or unlimited";
+        }
+        String tagError = validate(command.tags());
+        if (tagError != null) {
+            return tagError;
+        }
+        if (command.approval() != null && command.role() == Role.MGMT) {
+            return "a manager has the cluster's secrets once it has joined, so there is no waiting for approval; give"
+                    + " its token one use and a short life instead";
+        }
+        if (command.ephemeral() && command.role() == Role.DEVICE) {
+            return "a device sends no heartbeats, so it cannot be ephemeral";
+        }
+        Duration grace = command.grace();
+        if (grace != null
+                && (!command.ephemeral()
+                        || grace.compareTo(Limits.MIN_EPHEMERAL_GRACE) < 0
+                        || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
+            return "a grace time is for ephemeral nodes, between " + Limits.MIN_EPHEMERAL_GRACE.toSeconds()
+                    + " seconds and " + Limits.MAX_EPHEMERAL_GRACE.toDays() + " days";
+        }
+        if (command.address() != null && command.uses() != 1) {
+            return "a token with a fixed address admits one node: use --uses 1";
+        }
+        return null;
+    }
+
+    /**
+     * Evicts one unusable token that has no nodes, and returns whether there was one. Runs in O(n), but only when the
+     * table is full.
+     */
+    private static boolean evictUnusableToken(StateTransaction tx) {
+        Optional<Token> unusable = tx.tokens.values().stream()
+                .filter(token -> token.nodes().isEmpty())
+                .filter(token -> token.stateAt(tx.time) != Token.State.VALID
+                        && token.stateAt(tx.time) != Token.State.NOT_YET_VALID)
+                .findFirst();
+        unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
+        return unusable.isPresent();
+    }
+
+    static HandlerResult revoke(StateTransaction tx, RevokeToken command) {
+        Token token = tx.tokens.get(command.token());
+        if (token == null) {
+            return HandlerResult.rejected(
+                    command.token(), Reason.TOKEN_UNKNOWN, "no token " + command.token() + "; see 'fabric token list'");
+        }
+        token = markRevoked(tx, token);
+        String cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : "";
+        tx.events.add(new Event.TokenRevoked(token.id()));
+        return HandlerResult.accepted(token.id(), cascadeDetail);
+    }
+
+    private static Token markRevoked(StateTransaction tx, Token token) {
+        if (token.revoked() != null) {
+            return token;
+        }
+        Token revoked = token.withRevoked(tx.time);
+        tx.tokens = tx.tokens.plus(revoked.id(), revoked);
+        if (revoked.address() != null) {
+            tx.addresses = tx.addresses.endTokenHold(revoked.address(), revoked.id());
+        }
+        return revoked;
+    }
+
+    /**
+     * Revokes all still usable tokens created at or before the given time, and returns their number. Retiring the
+     * signing key is not enough, because a lagging manager may briefly still trust it.
+     */
+    static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
+        List<Token> affected = tx.tokens.values().stream()
+                .filter(token -> !token.created().isAfter(time))
+                .filter(token -> token.stateAt(tx.time) == Token.State.VALID
+                        || token.stateAt(tx.time) == Token.State.NOT_YET_VALID)
+                .toList();
+        for (Token token : affected) {
+            tx.events.add(new Event.TokenRevoked(markRevoked(tx, token).id()));
+        }
+        return affected.size();
+    }
+
+    /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
+    static @Nullable HandlerResult validate(StateTransaction tx, TokenId id, Role role) {
+        Token token = tx.tokens.get(id);
+        if (token == null) {
+            return HandlerResult.rejected(
+                    id, Reason.TOKEN_UNKNOWN, "this cluster has no token " + id + "; ask its operator for a new one");
+        }
+        String hint = "; ask for a new one: fabric token create --role " + role.text();
+        return switch (token.stateAt(tx.time)) {
+            case REVOKED -> HandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token " + id + " was revoked" + hint);
+            case EXPIRED ->
+                HandlerResult.rejected(
+                        id, Reason.TOKEN_EXPIRED, "token " + id + " expired at " + token.expires() + hint);
+            case USED_UP ->
+                HandlerResult.rejected(
+                        id, Reason.TOKEN_USED_UP, "token " + id + " has no uses left of " + token.uses() + hint);
+            case NOT_YET_VALID ->
+                HandlerResult.rejected(
+                        id, Reason.TOKEN_NOT_YET_VALID, "token " + id + " is valid from " + token.notBefore());
+            case VALID ->
+                token.role() == role
+                        ? null
+                        : HandlerResult.rejected(
+                                id,
+                                Reason.TOKEN_WRONG_ROLE,
+                                "token " + id + " admits a node of role "
+                                        + token.role().text() + ", not " + role.text() + hint);
+        };
+    }
+}

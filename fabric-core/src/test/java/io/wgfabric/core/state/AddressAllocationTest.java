@@ -1,0 +1,93 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AddressAllocationTest {
+
+    @Test
+    void allocatesUniqueAddressesUntilPoolIsExhausted() {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/28", "fd00::/64");
+        TokenId token = machine.token(1, Role.PEER, 0);
+        Set<Address> seen = new HashSet<>();
+        for (long i = 1; i <= 14; i++) {
+            machine.join(token, i).orThrow();
+            for (Address address : machine.node(i).addresses()) {
+                assertTrue(seen.add(address), "twice: " + address);
+            }
+        }
+        assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 99)));
+        assertEquals(14, machine.token(token).used());
+    }
+
+    @Test
+    void releasedAddressIsReusedOnlyAfterCoolDown() {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/30");
+        TokenId token = machine.token(1, Role.PEER, 0);
+        machine.join(token, 1).orThrow();
+        machine.join(token, 2).orThrow();
+        Address freed = machine.node(1).addresses().get(0);
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
+
+        machine.now = machine.now.plus(Limits.ADDRESS_COOL_DOWN);
+        TokenId newToken = machine.token(2, Role.PEER, 0);
+        machine.join(newToken, 4).orThrow();
+        assertEquals(List.of(freed), machine.node(4).addresses());
+    }
+
+    @Test
+    void prefersUnusedAddressesOverReleasedOnes() {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+        TokenId token = machine.token(1, Role.PEER, 0);
+        machine.join(token, 1).orThrow();
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.join(token, 2).orThrow();
+        assertEquals(Address.parse("10.0.0.2"), machine.node(2).addresses().get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"8.8.8.0/24", "10.0.0.0/7", "10.0.0.0/31", "2001:db8::/64", "fd00::/32", "fc00::/64"})
+    void rejectsPublicOrWronglySizedPool(String pool) {
+        TestStateMachine machine = new TestStateMachine();
+        assertEquals(
+                Reason.INVALID,
+                reasonOf(machine.apply(
+                        SYSTEM,
+                        new InternalCommand.BootstrapCluster(
+                                ClusterId.of(1),
+                                List.of(Prefix.of(
+                                        Address.parse(pool.substring(0, pool.indexOf('/'))),
+                                        Integer.parseInt(pool.substring(pool.indexOf('/') + 1)))),
+                                Bytes.of(new byte[1]),
+                                new TreeMap<>(),
+                                new TreeMap<>(),
+                                new Operator(
+                                        OperatorId.of(1),
+                                        "admin",
+                                        Operator.AccessLevel.ADMIN,
+                                        Bytes.of(new byte[32]))))));
+    }
+}

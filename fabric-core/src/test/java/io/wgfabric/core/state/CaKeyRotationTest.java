@@ -1,0 +1,167 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests CA rotation, which unlike other signing key rotations also replaces the certificates that the CA issued. */
+class CaKeyRotationTest {
+    private static final Bytes SECRET = Bytes.of(new byte[] {1});
+    private static final Bytes NEW_CA_CERT = Bytes.of(new byte[] {2});
+    private static final Bytes CROSS_CERT = Bytes.of(new byte[] {3});
+    private static final Bytes SIGNER_CERT = Bytes.of(new byte[] {4});
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    @BeforeEach
+    void setUp() {
+        machine.apply(SYSTEM, new RaiseLevel(2)).orThrow();
+    }
+
+    private static RotateSigningKey rotation(int generation) {
+        return rotation(SigningKeyType.AUTHORITY, generation, CROSS_CERT, SIGNER_CERT);
+    }
+
+    private static RotateSigningKey rotation(
+            SigningKeyType key, int generation, @Nullable Bytes cross, @Nullable Bytes signer) {
+        return new RotateSigningKey(
+                key, generation, 1, SECRET, NEW_CA_CERT, cross, signer, key == SigningKeyType.AUTHORITY ? 1 : 0);
+    }
+
+    private static UseSigningKey activate(SigningKeyType key, int generation) {
+        return new UseSigningKey(key, generation);
+    }
+
+    private static RetireSigningKey retire(SigningKeyType key, int generation) {
+        return new RetireSigningKey(key, generation);
+    }
+
+    private Cluster cluster() {
+        return Objects.requireNonNull(machine.state.cluster());
+    }
+
+    private @Nullable Bytes publicKey(String name) {
+        return machine.state.keyring().publicKeys().get(name);
+    }
+
+    @Test
+    void activatingNewCaReplacesNetmapSignerCertificate() {
+        Bytes oldCaCert = cluster().caCertificate();
+        machine.apply(SYSTEM, rotation(2)).orThrow();
+        assertEquals(NEW_CA_CERT, publicKey("authority-key-2"));
+        assertEquals(CROSS_CERT, publicKey("authority-cross-2"));
+        assertNotEquals(SIGNER_CERT, publicKey("config-key"));
+
+        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        assertEquals(SIGNER_CERT, publicKey("config-key"));
+        assertEquals(oldCaCert, cluster().caCertificate());
+
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
+        assertEquals(NEW_CA_CERT, cluster().caCertificate());
+        assertEquals(
+                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals(
+                "[authority-key-2]", machine.state.keyring().secrets().keySet().toString());
+    }
+
+    @Test
+    void caRotationCertifiesCurrentNetmapKeyGeneration() {
+        machine.apply(SYSTEM, rotation(SigningKeyType.CONFIG, 2, null, null)).orThrow();
+        machine.apply(SYSTEM, activate(SigningKeyType.CONFIG, 2)).orThrow();
+        machine.apply(SYSTEM, retire(SigningKeyType.CONFIG, 1)).orThrow();
+        RotateSigningKey stale = rotation(2);
+        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, stale)), "it is for the key before");
+        machine.apply(
+                        SYSTEM,
+                        new RotateSigningKey(
+                                stale.key(),
+                                2,
+                                stale.sealing(),
+                                stale.secret(),
+                                stale.publicKey(),
+                                CROSS_CERT,
+                                SIGNER_CERT,
+                                2))
+                .orThrow();
+        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+
+        assertEquals(SIGNER_CERT, publicKey("config-key-2"));
+    }
+
+    @Test
+    void rejectsConcurrentCaAndNetmapKeyRotation() {
+        machine.apply(SYSTEM, rotation(2)).orThrow();
+        RotateSigningKey config = rotation(SigningKeyType.CONFIG, 2, null, null);
+        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
+        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
+        machine.apply(SYSTEM, config).orThrow();
+        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, rotation(3))));
+        machine.apply(SYSTEM, rotation(SigningKeyType.TOKEN, 2, null, null)).orThrow();
+    }
+
+    @Test
+    void retiringOldCaRevokesTokensThatPinIt() {
+        TokenId oldToken = machine.token(1, Role.PEER, 2);
+        machine.apply(SYSTEM, rotation(2)).orThrow();
+        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        machine.now = machine.now.plusSeconds(1);
+        TokenId newToken = machine.token(2, Role.PEER, 2);
+        machine.join(oldToken, 1).orThrow();
+
+        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
+
+        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 2)));
+        machine.join(newToken, 3).orThrow();
+    }
+
+    @Test
+    void extraCertificatesAreRequiredForCaAndRejectedForOtherKeys() {
+        Bytes oversized = Bytes.of(new byte[8193]);
+        for (RotateSigningKey invalid : new RotateSigningKey[] {
+            rotation(SigningKeyType.AUTHORITY, 2, null, SIGNER_CERT),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, null),
+            rotation(SigningKeyType.AUTHORITY, 2, oversized, SIGNER_CERT),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, oversized),
+            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, Bytes.of(new byte[0])),
+            rotation(SigningKeyType.TOKEN, 2, CROSS_CERT, null),
+            rotation(SigningKeyType.CONFIG, 2, CROSS_CERT, SIGNER_CERT),
+            rotation(SigningKeyType.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
+        }) {
+            assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, invalid)));
+        }
+        assertEquals("[]", machine.state.keyring().publicKeys().keySet().toString());
+    }
+
+    @Test
+    void repeatedCaRotationLeavesNoStaleKeys() {
+        for (int generation = 2; generation < 5; generation++) {
+            machine.apply(SYSTEM, rotation(generation)).orThrow();
+            machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, generation))
+                    .orThrow();
+            machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, generation - 1))
+                    .orThrow();
+        }
+        assertEquals(
+                "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals(
+                "[authority-key-4]", machine.state.keyring().secrets().keySet().toString());
+    }
+}

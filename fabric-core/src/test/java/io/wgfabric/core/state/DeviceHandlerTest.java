@@ -1,0 +1,167 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.DeviceSpec;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.StateCodec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class DeviceHandlerTest {
+    private static final Actor ADMIN =
+            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+    private static final Bytes SEALED = Bytes.parseHex("01");
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
+    private final int sealingGeneration = machine.state.keyring().sealing().generation();
+
+    @BeforeEach
+    void setUp() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
+                .orThrow();
+        machine.joinManager(machine.token(1, Role.MGMT, 1), 1).orThrow();
+        machine.apply(SYSTEM, setGateways(100, 51_822)).orThrow();
+    }
+
+    private Command setGateways(int key, int port, DeviceSpec... devices) {
+        boolean isImport = devices.length > 0;
+        return new InternalCommand.SetGateways(
+                new GatewaySettings(
+                        TestStateMachine.key(key),
+                        "vpn",
+                        port,
+                        isImport ? List.of(Address.parse("10.8.0.1")) : List.of()),
+                List.of(NodeId.of(1)),
+                sealingGeneration,
+                SEALED,
+                isImport ? List.of(Prefix.parse("10.8.0.0/24")) : List.of(),
+                List.of(devices));
+    }
+
+    /**
+     * Returns a device specification.
+     *
+     * @param addressesAndRoutes the device's addresses and subnet routes
+     */
+    private static DeviceSpec device(int number, String... addressesAndRoutes) {
+        return new DeviceSpec(
+                NodeId.of(number),
+                new NodeName("d" + number),
+                TestStateMachine.key(number),
+                Stream.of(addressesAndRoutes)
+                        .filter(text -> !text.contains("/"))
+                        .map(Address::parse)
+                        .toList(),
+                new TreeSet<>(List.of("asked")),
+                Stream.of(addressesAndRoutes)
+                        .filter(text -> text.contains("/"))
+                        .map(Prefix::parse)
+                        .toList(),
+                false,
+                Duration.ofDays(1),
+                SEALED);
+    }
+
+    private Command add(DeviceSpec device) {
+        return new InternalCommand.AddDevice(null, device, sealingGeneration);
+    }
+
+    private void assertRejected(Reason reason, Actor actor, Command command) {
+        FabricState before = machine.state;
+        assertEquals(reason, TestStateMachine.reasonOf(machine.apply(actor, command)));
+        assertEquals(before, TestStates.withoutBookkeeping(machine.state, before));
+    }
+
+    @Test
+    void deviceGetsAddressPerFamilyAndRemovalDeletesItsPsk() {
+        machine.apply(ADMIN, add(device(2))).orThrow();
+        assertEquals("[10.0.0.3, fd00::2]", machine.node(2).addresses().toString());
+        assertTrue(machine.state.keyring().secrets().containsKey(DeviceHandler.pskSecretName(NodeId.of(2))));
+        assertRejected(Reason.INVALID, ADMIN, new Command.RotateNodeKey(NodeId.of(2)));
+        machine.apply(ADMIN, new Command.RemoveNode(NodeId.of(2), "lost")).orThrow();
+        assertEquals(
+                Set.of(DeviceHandler.GATEWAY_KEY_NAME),
+                machine.state.keyring().secrets().keySet());
+    }
+
+    @Test
+    void tokenHolderCannotChooseTagsRoutesOrAddresses() {
+        TokenId token = machine.token(2, Role.DEVICE, 1);
+        Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
+        assertRejected(Reason.NOT_ALLOWED, holder, add(device(2)));
+        assertRejected(
+                Reason.NOT_ALLOWED,
+                holder,
+                new InternalCommand.AddDevice(token, device(2, "192.168.7.0/24"), sealingGeneration));
+        assertRejected(
+                Reason.NOT_ALLOWED,
+                holder,
+                new InternalCommand.AddDevice(token, device(2, "10.0.0.77"), sealingGeneration));
+        assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, Role.PEER));
+        machine.apply(holder, new InternalCommand.AddDevice(token, device(2), sealingGeneration))
+                .orThrow();
+        assertEquals(Set.of(), machine.node(2).tags());
+        assertRejected(
+                Reason.TOKEN_USED_UP, holder, new InternalCommand.AddDevice(token, device(3), sealingGeneration));
+    }
+
+    @Test
+    void gatewayKeyAddressAndNameCannotBeTaken() {
+        assertRejected(Reason.KEY_TAKEN, ADMIN, add(device(100)));
+        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(2, "10.0.0.2")));
+        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, new Command.ReleaseAddress(Address.parse("10.0.0.2")));
+        assertRejected(Reason.NAME_TAKEN, ADMIN, new Command.RenameNode(NodeId.of(1), GatewaySettings.RESERVED_NAME));
+        assertRejected(Reason.INVALID, SYSTEM, setGateways(101, 51_822));
+    }
+
+    @Test
+    void importIsAtomicAndNeverDisconnectsExistingDevices() {
+        assertRejected(Reason.INVALID, ADMIN, setGateways(101, 51_820, device(2, "10.8.0.2")));
+        assertRejected(
+                Reason.ADDRESS_TAKEN, ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
+        machine.apply(ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"))).orThrow();
+        assertEquals("[10.8.0.2]", machine.node(2).addresses().toString());
+        assertRejected(Reason.INVALID, ADMIN, setGateways(102, 51_900, device(3, "10.8.0.3")));
+    }
+
+    @Test
+    void rejectsOverlappingRoutesOfDifferentSites() {
+        machine.apply(ADMIN, add(device(2, "192.168.7.0/24"))).orThrow();
+        for (String network : List.of("192.168.7.0/24", "192.168.0.0/16", "192.168.7.128/25")) {
+            assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(3, network)));
+        }
+        assertRejected(Reason.INVALID, ADMIN, add(device(3, "0.0.0.0/0")));
+        assertRejected(Reason.INVALID, ADMIN, add(device(3, "10.0.0.0/8")));
+    }
+
+    @Test
+    void snapshotPreservesDevicesGatewaysAndStandbyRoutes() {
+        machine.apply(ADMIN, add(device(2, "192.168.7.0/24"))).orThrow();
+        machine.apply(ADMIN, add(device(3))).orThrow();
+        machine.apply(
+                        ADMIN,
+                        new Command.ApproveRoutes(
+                                NodeId.of(3), machine.node(2).routing().approved(), true))
+                .orThrow();
+        assertEquals(List.of(), machine.node(3).routing().activeRoutes());
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
+    }
+}

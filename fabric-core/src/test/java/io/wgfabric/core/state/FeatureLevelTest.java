@@ -1,0 +1,217 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.CodecException;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the feature level never decreases, and increases only when every manager supports the new level. */
+class FeatureLevelTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+    private final TokenId token = machine.token(1, Role.MGMT, 5);
+
+    private static InternalCommand.JoinNode manager(TokenId token, long id, @Nullable Integer level) {
+        InternalCommand.JoinNode join = TestStateMachine.joinNode(token, id, Role.MGMT);
+        return new InternalCommand.JoinNode(
+                join.token(), join.node(), join.role(), join.name(), join.keys(), join.endpoints(), services(level));
+    }
+
+    private static ManagerServices services(@Nullable Integer level) {
+        return new ManagerServices("m:7443", "m:7800", level, null);
+    }
+
+    private Outcome join(long id, @Nullable Integer level) {
+        return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), manager(token, id, level));
+    }
+
+    private Outcome raise(int level) {
+        return machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level));
+    }
+
+    private int level() {
+        return Objects.requireNonNull(machine.state.cluster()).level();
+    }
+
+    private static String messageOf(Outcome outcome) {
+        Rejection rejection = assertInstanceOf(Outcome.Rejected.class, outcome).rejection();
+        return rejection.message();
+    }
+
+    @Test
+    void raisesLevelOnlyWhenAllManagersSupportIt() {
+        join(1, 2).orThrow();
+        join(2, null).orThrow();
+
+        Outcome early = raise(2);
+        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(early));
+        assertEquals("upgrade the managers node2 first", messageOf(early));
+        assertEquals(1, level());
+
+        Node outdated = machine.node(2);
+        InternalCommand.UpdateNode upgraded =
+                new InternalCommand.UpdateNode(outdated.id(), outdated.endpoints(), services(2));
+        machine.apply(new Actor(Actor.Kind.MANAGER, outdated.id().text(), ""), upgraded)
+                .orThrow();
+        assertEquals(List.of(new Event.LevelRaised(2)), raise(2).orThrow().events());
+        assertEquals(2, level());
+        assertTrue(machine.state.auditEntries().stream()
+                .anyMatch(entry -> entry.action().equals("raise-level")
+                        && entry.outcome().equals("accepted")
+                        && entry.subject().equals("level 2")));
+    }
+
+    @Test
+    void featureLevelNeverDecreases() {
+        raise(2).orThrow();
+
+        assertEquals(Reason.INVALID, reasonOf(raise(2)));
+        assertEquals(Reason.INVALID, reasonOf(raise(1)));
+        assertEquals(2, level());
+    }
+
+    @Test
+    void managerActorCannotRaiseLevel() {
+        join(1, 2).orThrow();
+        Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
+
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, new InternalCommand.RaiseLevel(2))));
+    }
+
+    @Test
+    void rejectsOutdatedManagerWithoutConsumingToken() {
+        raise(2).orThrow();
+
+        Outcome rejected = join(1, null);
+        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
+        assertTrue(messageOf(rejected).contains("install a newer version"));
+        assertEquals(0, machine.token(token).used());
+        join(2, 2).orThrow();
+        join(3, 7).orThrow();
+        assertEquals(2, machine.token(token).used());
+    }
+
+    @Test
+    void peerJoinsRegardlessOfFeatureLevel() {
+        raise(2).orThrow();
+        machine.join(machine.token(2, Role.PEER, 1), 9).orThrow();
+        assertEquals(2, level());
+    }
+
+    @Test
+    void managerCannotDowngradeBelowClusterLevel() {
+        join(1, 2).orThrow();
+        raise(2).orThrow();
+        Node node = machine.node(1);
+
+        Outcome rejected =
+                machine.apply(SYSTEM, new InternalCommand.UpdateNode(node.id(), node.endpoints(), services(null)));
+
+        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(rejected));
+        assertEquals(2, Objects.requireNonNull(machine.node(1).services()).maxFeatureLevel());
+    }
+
+    @Test
+    void snapshotPreservesFeatureLevel() {
+        raise(2).orThrow();
+
+        Cluster cluster =
+                StateCodec.decodeState(StateCodec.encode(machine.state)).cluster();
+
+        assertEquals(2, assertPresent(cluster).level());
+    }
+
+    private static <T> T assertPresent(@Nullable T value) {
+        assertNotNull(value);
+        return Objects.requireNonNull(value);
+    }
+
+    @Test
+    void outdatedReplicaHaltsWhenLevelIsRaised() {
+        InProcessLog log = new InProcessLog();
+        try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START, 1)) {
+            submit(fabric, "first", bootstrap());
+            // An outdated replica may dry-run the command against its own state, but must not apply it.
+            assertThrows(CompletionException.class, () -> submit(fabric, "level", new InternalCommand.RaiseLevel(2)));
+
+            String message =
+                    String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
+            assertTrue(message.contains("software is too old") && message.contains("level 2"), message);
+            assertEquals(1, fabric.view().cluster().orElseThrow().level());
+        }
+    }
+
+    private static Command bootstrap() {
+        return new InternalCommand.BootstrapCluster(
+                io.wgfabric.api.ClusterId.of(1),
+                List.of(io.wgfabric.api.Prefix.parse("10.0.0.0/24")),
+                io.wgfabric.api.Bytes.of(new byte[] {1}),
+                new java.util.TreeMap<>(),
+                new java.util.TreeMap<>(),
+                new io.wgfabric.api.Operator(
+                        io.wgfabric.api.OperatorId.of(1),
+                        "admin",
+                        io.wgfabric.api.Operator.AccessLevel.ADMIN,
+                        io.wgfabric.api.Bytes.of(new byte[32])));
+    }
+
+    private static void submit(ReplicatedFabric fabric, String request, Command command) {
+        fabric.submit(SYSTEM, new RequestId(request), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    @Test
+    void unknownCommandHaltsReplicaAndReportsItsTag() {
+        InProcessLog log = new InProcessLog();
+        try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START)) {
+            submit(fabric, "first", bootstrap());
+            byte[] known = StateCodec.encode(new CommandEnvelope(
+                    TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
+            byte[] unknown = new String(known, StandardCharsets.UTF_8)
+                    .replace("raise-level/1", "fold-space/3")
+                    .getBytes(StandardCharsets.UTF_8);
+
+            CompletionException failure = assertThrows(
+                    CompletionException.class,
+                    () -> log.append(unknown, Duration.ofSeconds(1))
+                            .toCompletableFuture()
+                            .join());
+
+            assertInstanceOf(
+                    CodecException.class,
+                    Objects.requireNonNull(failure.getCause()).getCause());
+            String message =
+                    String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
+            assertTrue(message.contains("'fold-space/3'") && message.contains("too old"), message);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package io.wgfabric.core.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.state.IdempotencyTable.RequestKey;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class IdempotencyTableTest {
+    private static final Instant START = TestStateMachine.START;
+    private static final Bytes FINGERPRINT = Bytes.of(new byte[32]);
+
+    private static RequestKey key(int number) {
+        return new RequestKey(Actor.Kind.PEER, "p", new RequestId("r" + number));
+    }
+
+    /**
+     * Adds outcomes for the request numbers {@code from} (inclusive) to {@code to} (exclusive), all with the same
+     * timestamp.
+     */
+    private static IdempotencyTable addOutcomes(IdempotencyTable table, int from, int to, Instant time) {
+        IdempotencyTable result = table;
+        for (int i = from; i < to; i++) {
+            Outcome outcome = new Outcome.Accepted(new Revision(i + 1), List.of());
+            result = result.plus(key(i), FINGERPRINT, outcome, time);
+        }
+        return result;
+    }
+
+    @Test
+    void evictsOutcomesOnlyAfterRetentionPeriod() {
+        int count = Limits.MIN_RETAINED_OUTCOMES + 5_000;
+        IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, count, START);
+        assertEquals(count, table.order().size());
+        assertNotNull(table.find(key(0)));
+
+        Instant justBeforeExpiry = START.plus(Limits.OUTCOME_RETENTION).minusMillis(1);
+        assertNotNull(addOutcomes(table, count, count + 1, justBeforeExpiry).find(key(0)));
+
+        Instant later = START.plus(Limits.OUTCOME_RETENTION);
+        IdempotencyTable shrinking = addOutcomes(table, count, count + 1, later);
+        assertNull(shrinking.find(key(0)));
+        assertNull(shrinking.find(key(1)), "two go for each that comes");
+        assertNotNull(shrinking.find(key(2)));
+        IdempotencyTable shrunk = addOutcomes(table, count, count + 6_000, later);
+        assertEquals(Limits.MIN_RETAINED_OUTCOMES, shrunk.order().size());
+        assertEquals(shrunk.order().size(), shrunk.outcomes().size());
+    }
+
+    @Test
+    void retainsMinimumNumberOfOutcomes() {
+        IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, START);
+        assertNotNull(table.find(key(0)));
+        IdempotencyTable later = addOutcomes(
+                IdempotencyTable.empty(),
+                0,
+                Limits.MIN_RETAINED_OUTCOMES,
+                START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99)));
+        assertNotNull(later.find(key(0)));
+    }
+
+    @Test
+    void fullTableRejectsNewCommandsButServesRetries() {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+        CommandEnvelope first = new CommandEnvelope(
+                START, TestStateMachine.SYSTEM, new RequestId("first"), machine.createToken(1, Role.PEER, 1));
+        Outcome firstOutcome = machine.apply(first);
+        int firstIndex = 1_000;
+        IdempotencyTable full =
+                addOutcomes(machine.state.requests(), firstIndex, firstIndex + Limits.MAX_RETAINED_OUTCOMES - 2, START);
+        FabricState before = TestStates.with(machine.state, full);
+        assertEquals(Limits.MAX_RETAINED_OUTCOMES, full.order().size());
+
+        CommandEnvelope second = new CommandEnvelope(
+                START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, Role.PEER, 1));
+        FabricStateMachine.ApplyResult rejected =
+                FabricStateMachine.apply(before, second, StateCodec.fingerprint(second));
+        assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
+        assertSame(before, rejected.state(), "nothing is changed, so that the same id may ask again");
+        assertEquals(
+                firstOutcome,
+                FabricStateMachine.apply(before, first, StateCodec.fingerprint(first))
+                        .outcome());
+
+        CommandEnvelope later = new CommandEnvelope(
+                START.plus(Limits.OUTCOME_RETENTION), TestStateMachine.SYSTEM, second.request(), second.command());
+        assertTrue(
+                FabricStateMachine.apply(before, later, StateCodec.fingerprint(later))
+                                .outcome()
+                        instanceof Outcome.Accepted);
+    }
+}

@@ -1,0 +1,188 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.PresharedKeyState;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.replica.StateView;
+import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.core.state.InternalCommand.PublishKey;
+import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how PSK generations are assigned to node keys and when their secrets are deleted. */
+class PresharedKeyHandlerTest {
+    private static final Bytes SECRET = Bytes.of(new byte[61]);
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+    private TokenId token = TokenId.of(1);
+    private long nextKeySeed = 5_000;
+
+    @BeforeEach
+    void joinOnePeer() {
+        machine.apply(SYSTEM, new RaiseLevel(FeatureLevels.LATEST)).orThrow();
+        token = machine.token(1, Role.PEER, 0);
+        machine.join(token, 1).orThrow();
+    }
+
+    private Outcome enable(int generation) {
+        return machine.apply(SYSTEM, new SetPresharedKeys(generation, 1, SECRET));
+    }
+
+    private Outcome disable(int generation) {
+        return machine.apply(SYSTEM, new SetPresharedKeys(generation, 0, null));
+    }
+
+    private PresharedKeyState pskState() {
+        return Objects.requireNonNull(machine.state.cluster()).presharedKeys();
+    }
+
+    private void publish(long node, InterfaceSlot slot) {
+        Actor self = new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
+        machine.apply(self, new PublishKey(NodeId.of(node), slot, TestStateMachine.key(nextKeySeed++)))
+                .orThrow();
+    }
+
+    private void rotate(long node) {
+        machine.apply(SYSTEM, new RotateNodeKey(NodeId.of(node))).orThrow();
+        publish(node, InterfaceSlot.SPARE);
+        advance(node, KeyRotation.Phase.MOVE_OUT);
+        publish(node, InterfaceSlot.MAIN);
+        advance(node, KeyRotation.Phase.MOVE_BACK);
+    }
+
+    private void advance(long node, KeyRotation.Phase from) {
+        machine.apply(SYSTEM, new AdvanceRotation(NodeId.of(node), from, false)).orThrow();
+    }
+
+    private List<Integer> generations(long node) {
+        NodeKeys nodeKeys = machine.node(node).keys();
+        return List.of(nodeKeys.generation(InterfaceSlot.MAIN), nodeKeys.generation(InterfaceSlot.SPARE));
+    }
+
+    private List<String> secrets() {
+        return List.copyOf(machine.state.keyring().secrets().keySet());
+    }
+
+    @Test
+    void publishedKeysGetActivePskGeneration() {
+        assertEquals(PresharedKeyState.INITIAL, pskState());
+        enable(1).orThrow();
+        machine.join(token, 2).orThrow();
+        assertEquals(List.of(0, 0), generations(1));
+        assertEquals(List.of(1, 1), generations(2));
+
+        machine.apply(SYSTEM, new RotateNodeKey(NodeId.of(1))).orThrow();
+        publish(1, InterfaceSlot.SPARE);
+        assertEquals(List.of(0, 1), generations(1));
+        disable(1).orThrow();
+        advance(1, KeyRotation.Phase.MOVE_OUT);
+        publish(1, InterfaceSlot.MAIN);
+        assertEquals(List.of(0, 1), generations(1));
+        assertEquals(new PresharedKeyState(1, false), pskState());
+    }
+
+    @Test
+    void secretIsRetainedWhileAnyKeyReferencesIt() {
+        enable(1).orThrow();
+        rotate(1);
+        disable(1).orThrow();
+        assertEquals(List.of("preshared-key-1"), secrets());
+        enable(2).orThrow();
+        assertEquals(List.of("preshared-key-1", "preshared-key-2"), secrets());
+        rotate(1);
+        assertEquals(List.of(2, 2), generations(1));
+        assertEquals(List.of("preshared-key-2"), secrets());
+        disable(2).orThrow();
+        machine.apply(SYSTEM, new RemoveNode(NodeId.of(1), "gone")).orThrow();
+        assertEquals(List.of(), secrets());
+        enable(3).orThrow();
+        assertEquals(List.of("preshared-key-3"), secrets());
+        disable(3).orThrow();
+        assertEquals(List.of(), secrets());
+    }
+
+    @Test
+    void enablingAndDisablingAreIdempotent() {
+        disable(0).orThrow();
+        assertEquals(PresharedKeyState.INITIAL, pskState());
+        enable(1).orThrow();
+        enable(2).orThrow();
+        assertEquals(new PresharedKeyState(1, true), pskState());
+        assertEquals(List.of("preshared-key-1"), secrets());
+    }
+
+    @Test
+    void rejectsStaleGenerationOrOversizedSecret() {
+        assertEquals(Reason.SEALING_OUTDATED, reasonOf(enable(2)));
+        assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(SYSTEM, new SetPresharedKeys(1, 2, SECRET))));
+        assertEquals(
+                Reason.INVALID, reasonOf(machine.apply(SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])))));
+        enable(1).orThrow();
+        assertEquals(Reason.SEALING_OUTDATED, reasonOf(disable(2)));
+        assertEquals(new PresharedKeyState(1, true), pskState());
+    }
+
+    @Test
+    void nodesAndTokensCannotEnablePsks() {
+        for (Actor.Kind kind : List.of(Actor.Kind.PEER, Actor.Kind.MANAGER, Actor.Kind.TOKEN)) {
+            Actor actor = new Actor(kind, NodeId.of(1).text(), "");
+            assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(actor, new SetPresharedKeys(1, 1, SECRET))));
+        }
+    }
+
+    /** A node supplies its keys, but the state machine assigns their PSK generation. */
+    @Test
+    void ignoresPskGenerationSuppliedByJoiningNode() {
+        var join = TestStateMachine.joinNode(token, 7, Role.PEER);
+        assertEquals(join.keys(), TestStateMachine.keys(7).withGeneration(0));
+        assertEquals(
+                join,
+                new JoinNode(
+                        join.token(),
+                        join.node(),
+                        join.role(),
+                        join.name(),
+                        TestStateMachine.keys(7).withGeneration(9),
+                        join.endpoints(),
+                        join.services()));
+    }
+
+    @Test
+    void netmapOmitsPskGenerationsUntilEnabled() {
+        String before = Json.mapper().writeValueAsString(netmap());
+        assertFalse(before.contains("eneration"), before);
+        enable(1).orThrow();
+        rotate(1);
+        String after = Json.mapper().writeValueAsString(netmap());
+        assertTrue(after.contains("\"mainGeneration\":1,\"spareGeneration\":1"), after);
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
+    }
+
+    private Netmap netmap() {
+        return Netmap.of(new StateView(machine.state)).orElseThrow();
+    }
+}

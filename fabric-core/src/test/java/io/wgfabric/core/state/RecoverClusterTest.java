@@ -1,0 +1,186 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class RecoverClusterTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    @BeforeEach
+    void joinThreeManagersAndTwoPeers() {
+        TokenId managerToken = machine.token(1, Role.MGMT, 0);
+        TokenId peerToken = machine.token(2, Role.PEER, 0);
+        for (long manager = 1; manager <= 3; manager++) {
+            machine.join(managerToken, manager, Role.MGMT).orThrow();
+        }
+        machine.join(peerToken, 8).orThrow();
+        machine.join(peerToken, 9).orThrow();
+    }
+
+    private static RecoverCluster recover(long epoch, long survivor) {
+        return new RecoverCluster(epoch, NodeId.of(survivor), "two disks died");
+    }
+
+    private long epoch() {
+        return Objects.requireNonNull(machine.state.cluster()).epoch();
+    }
+
+    private AuditEntry newestEntry() {
+        return Objects.requireNonNull(machine.state.audit().entries().lastEntry())
+                .getValue();
+    }
+
+    @Test
+    void recoveryKeepsOneManagerAndAllPeers() {
+        Address releasedAddress = machine.node(2).addresses().get(0);
+
+        machine.apply(new Actor(Actor.Kind.SYSTEM, "root", ""), recover(2, 1)).orThrow();
+
+        assertEquals(2, epoch());
+        assertEquals(
+                java.util.List.of(NodeId.of(1)),
+                machine.state.managers().stream().map(Node::id).toList());
+        assertEquals(3, machine.state.nodes().size());
+        assertTrue(String.valueOf(
+                        machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now))
+                .contains("rests until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
+    }
+
+    @Test
+    void auditEntryRecordsActorTimeReasonAndRemovedManagers() {
+        long before = machine.state.audit().count();
+
+        machine.apply(Actor.system("root"), recover(2, 1)).orThrow();
+
+        assertEquals(before + 1, machine.state.audit().count());
+        AuditEntry entry = newestEntry();
+        assertEquals("recover-cluster", entry.action());
+        assertEquals("root", entry.actor().id());
+        assertEquals(machine.now, entry.time());
+        assertEquals(NodeId.of(1).text(), entry.subject());
+        assertEquals(
+                "epoch 2, dropped node2 (" + NodeId.of(2) + "), node3 (" + NodeId.of(3) + "): two disks died",
+                entry.detail());
+        assertTrue(machine.state.audit().isIntact());
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Actor.Kind.class,
+            names = {"SYSTEM"},
+            mode = EnumSource.Mode.EXCLUDE)
+    void onlySystemActorCanRecover(Actor.Kind kind) {
+        String id = kind == Actor.Kind.OPERATOR
+                ? machine.state.operators().firstKey().text()
+                : NodeId.of(1).text();
+
+        Outcome outcome = machine.apply(new Actor(kind, id, ""), recover(2, 1));
+
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
+        assertEquals(1, epoch());
+    }
+
+    @Test
+    void acceptsOnlyNextEpoch() {
+        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(1, 1))));
+        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(3, 1))));
+        machine.apply(SYSTEM, recover(2, 1)).orThrow();
+        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(2, 1))));
+    }
+
+    @Test
+    void retryReturnsOriginalOutcome() {
+        RequestId request = new RequestId("recover:2");
+        Outcome first = machine.apply(SYSTEM, request, recover(2, 1));
+
+        assertEquals(first, machine.apply(SYSTEM, request, recover(2, 1)));
+        assertEquals(2, epoch());
+    }
+
+    @Test
+    void survivorMustBeActiveManager() {
+        machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "lost")).orThrow();
+
+        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, recover(2, 2))));
+        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, recover(2, 8))));
+    }
+
+    @Test
+    void rejectsOverlongReason() {
+        Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(Limits.MAX_REASON_LENGTH + 1));
+
+        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, command)));
+    }
+
+    @Test
+    void removingRotatingManagerUnblocksWaitingRotation() {
+        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(2))).orThrow();
+        machine.apply(
+                        SYSTEM,
+                        new InternalCommand.PublishKey(NodeId.of(2), InterfaceSlot.SPARE, TestStateMachine.key(1)))
+                .orThrow();
+        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(8))).orThrow();
+        assertEquals(KeyRotation.Phase.WAITING, phase(8));
+
+        machine.apply(SYSTEM, recover(2, 1)).orThrow();
+
+        assertEquals(KeyRotation.Phase.REKEY_SPARE, phase(8));
+        assertNull(machine.node(1).rotation());
+    }
+
+    private KeyRotation.Phase phase(long node) {
+        return Objects.requireNonNull(machine.node(node).rotation()).phase();
+    }
+
+    @Test
+    void onlyFirstManagerAfterRestoreJoinsWithoutToken() {
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(8), "left")).orThrow();
+        InternalCommand.JoinNode first = joinWithoutToken(77);
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(SYSTEM, first)));
+
+        machine.apply(SYSTEM, recover(2, 77)).orThrow();
+        machine.apply(SYSTEM, first).orThrow();
+
+        assertNotNull(machine.node(77).services());
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(SYSTEM, joinWithoutToken(78))));
+        assertFalse(machine.state.managers().isEmpty());
+    }
+
+    private static InternalCommand.JoinNode joinWithoutToken(long id) {
+        InternalCommand.JoinNode template = TestStateMachine.joinNode(TokenId.of(1), id, Role.MGMT);
+        return new InternalCommand.JoinNode(
+                null,
+                template.node(),
+                template.role(),
+                template.name(),
+                template.keys(),
+                template.endpoints(),
+                template.services());
+    }
+}

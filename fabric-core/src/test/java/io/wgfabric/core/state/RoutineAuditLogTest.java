@@ -1,0 +1,61 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Role;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that nodes' updates of themselves go to a separate audit log, so that they cannot evict administrative entries.
+ */
+class RoutineAuditLogTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    private void changeEndpoint(int index) {
+        NodeId node = NodeId.of(5);
+        Address address = Address.parse("192.0.2." + index % 250);
+        machine.apply(
+                        new Actor(Actor.Kind.PEER, node.text(), "192.0.2.1"),
+                        new InternalCommand.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null))
+                .orThrow();
+    }
+
+    @Test
+    void frequentNodeUpdatesDoNotEvictAdministrativeEntries() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.PRIVILEGE_SEPARATION))
+                .orThrow();
+        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
+
+        for (int i = 0; i < Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
+            changeEndpoint(i);
+        }
+
+        assertEquals(adminEntries, List.copyOf(machine.state.auditEntries()));
+        assertEquals("join-node", adminEntries.get(adminEntries.size() - 1).action());
+        AuditChain routine = machine.state.routineAudit();
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
+        assertTrue(routine.isIntact());
+    }
+
+    @Test
+    void usesSingleAuditLogBelowFeatureLevelFour() {
+        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        changeEndpoint(1);
+
+        assertEquals(
+                "update-node",
+                machine.state.audit().entries().lastEntry().getValue().action());
+        assertEquals(0, machine.state.routineAudit().count());
+    }
+}

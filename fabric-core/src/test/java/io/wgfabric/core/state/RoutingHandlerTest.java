@@ -1,0 +1,214 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation.Phase;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.MeshSettings;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.replica.StateView;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests topology changes, hubs and subnet routes. */
+class RoutingHandlerTest {
+    private static final Prefix POOL = Prefix.parse("10.0.0.0/24");
+    private static final Prefix OFFICE = Prefix.parse("192.168.7.0/24");
+    private static final Prefix LAB = Prefix.parse("192.168.9.0/24");
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    @BeforeEach
+    void joinTwoPeersWithoutEndpoints() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
+                .orThrow();
+        TokenId token = machine.token(1, Role.PEER, 0);
+        machine.join(token, 1).orThrow();
+        machine.join(token, 2).orThrow();
+        setEndpoints(1);
+        setEndpoints(2);
+    }
+
+    private void setEndpoints(long node, String... addresses) {
+        List<Address> parsed = List.of(addresses).stream().map(Address::parse).toList();
+        machine.apply(
+                        peerActor(node),
+                        new InternalCommand.UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null))
+                .orThrow();
+    }
+
+    private static Actor peerActor(long node) {
+        return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
+    }
+
+    private Outcome setHub(long node, boolean hub) {
+        return machine.apply(SYSTEM, new Command.SetHub(NodeId.of(node), hub));
+    }
+
+    private Outcome advertise(long node, Prefix... networks) {
+        return machine.apply(peerActor(node), new InternalCommand.OfferRoutes(NodeId.of(node), List.of(networks)));
+    }
+
+    private Outcome approve(long node, Prefix... networks) {
+        return machine.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(node), List.of(networks)));
+    }
+
+    private Outcome setTopology(Topology topology) {
+        return machine.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)));
+    }
+
+    private Netmap netmap() {
+        return Netmap.of(new StateView(machine.state)).orElseThrow();
+    }
+
+    private Netmap.Member member(long node) {
+        return netmap().member(NodeId.of(node)).orElseThrow();
+    }
+
+    @Test
+    void hubTopologyRequiresReachableConsentingHub() {
+        assertEquals(Reason.INVALID, reasonOf(setTopology(Topology.HUB)));
+        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)));
+        setEndpoints(1, "192.0.2.1");
+        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)), "its own administrator has not offered it");
+        advertise(1, POOL).orThrow();
+        assertEquals(Reason.INVALID, reasonOf(approve(1, POOL)), "the fabric is no network behind a node");
+        setHub(1, true).orThrow();
+        setTopology(Topology.HUB).orThrow();
+        assertTrue(netmap().isHubAndSpoke());
+        assertTrue(member(1).isHub());
+        assertFalse(member(2).isHub());
+        assertEquals(Reason.INVALID, reasonOf(setHub(1, false)), "the last one stays");
+        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE)), "the last one stays willing");
+        setTopology(Topology.MESH).orThrow();
+        advertise(1, OFFICE).orThrow();
+        assertFalse(member(1).isHub(), "who is not willing any more is none");
+        advertise(1, POOL).orThrow();
+        setHub(1, true).orThrow();
+        setHub(1, false).orThrow();
+        assertFalse(member(1).isHub());
+        assertNull(netmap().topology(), "as it was first written");
+    }
+
+    @Test
+    void managerIsHubByDefault() {
+        TokenId token = machine.token(2, Role.MGMT, 0);
+        InternalCommand.JoinNode template = TestStateMachine.joinNode(token, 3, Role.MGMT);
+        machine.apply(
+                        SYSTEM,
+                        new InternalCommand.JoinNode(
+                                token,
+                                template.node(),
+                                Role.MGMT,
+                                template.name(),
+                                template.keys(),
+                                template.endpoints(),
+                                new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null)))
+                .orThrow();
+        assertTrue(member(3).isHub());
+        setHub(3, false).orThrow();
+        assertFalse(member(3).isHub());
+    }
+
+    @Test
+    void subnetIsRoutedOnlyWhenAdvertisedAndApproved() {
+        assertEquals(Reason.INVALID, reasonOf(approve(1, OFFICE)));
+        advertise(1, OFFICE, LAB).orThrow();
+        assertNull(member(1).routes());
+        approve(1, OFFICE).orThrow();
+        assertEquals(List.of(OFFICE), member(1).routes());
+        advertise(1, LAB).orThrow();
+        assertNull(member(1).routes(), "what is offered no longer is approved no longer");
+    }
+
+    @Test
+    void overlappingRoutesRequireSameSiteFlag() {
+        advertise(1, OFFICE, LAB).orThrow();
+        advertise(2, OFFICE, LAB, Prefix.parse("192.168.7.128/25")).orThrow();
+        approve(1, OFFICE).orThrow();
+        assertEquals(Reason.ADDRESS_TAKEN, reasonOf(approve(2, OFFICE)));
+        machine.apply(
+                        SYSTEM,
+                        new Command.ApproveRoutes(NodeId.of(2), List.of(LAB, Prefix.parse("192.168.7.128/25")), true))
+                .orThrow();
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        approve(2, OFFICE).orThrow();
+    }
+
+    @Test
+    void rejectsPoolOverlappingOrNonRoutableSubnet() {
+        for (String invalid : List.of(
+                "10.0.0.0/25", "10.0.0.0/8", "127.1.0.0/16", "169.254.7.0/24", "224.0.0.0/8", "fe80::/64", "::1/128")) {
+            assertEquals(Reason.INVALID, reasonOf(advertise(1, Prefix.parse(invalid))), invalid);
+        }
+        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE, OFFICE)));
+        advertise(1, OFFICE, Prefix.parse("fd11::/48")).orThrow();
+    }
+
+    @Test
+    void exitNodesDoNotConflictWithEachOtherOrPools() {
+        Prefix[] defaultRoutes = {Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0")};
+        advertise(1, defaultRoutes).orThrow();
+        advertise(2, defaultRoutes).orThrow();
+        approve(1, defaultRoutes).orThrow();
+        approve(2, defaultRoutes[0]).orThrow();
+        assertEquals(List.of(defaultRoutes), member(1).routes());
+        assertEquals(List.of(defaultRoutes[0]), member(2).routes());
+        machine.apply(SYSTEM, new Command.AddPool(Prefix.parse("192.168.0.0/16")))
+                .orThrow();
+    }
+
+    @Test
+    void rejectsPoolThatOverlapsApprovedRoute() {
+        advertise(1, OFFICE).orThrow();
+        approve(1, OFFICE).orThrow();
+        assertEquals(
+                Reason.ADDRESS_TAKEN,
+                reasonOf(machine.apply(SYSTEM, new Command.AddPool(Prefix.parse("192.168.0.0/16")))));
+    }
+
+    @Test
+    void peerCannotAdvertiseForOthersOrApproveRoutes() {
+        assertEquals(
+                Reason.NOT_ALLOWED,
+                reasonOf(machine.apply(peerActor(2), new InternalCommand.OfferRoutes(NodeId.of(1), List.of(OFFICE)))));
+        assertEquals(
+                Reason.NOT_ALLOWED,
+                reasonOf(machine.apply(peerActor(1), new Command.ApproveRoutes(NodeId.of(1), List.of()))));
+    }
+
+    @Test
+    void keyAgeResetsOnlyWhenMainKeyIsPublished() {
+        assertEquals(machine.node(1).joined(), machine.node(1).keysValidSince());
+        NodeId node = NodeId.of(1);
+        machine.now = machine.now.plus(Duration.ofDays(1));
+        machine.apply(SYSTEM, new Command.RotateNodeKey(node)).orThrow();
+        machine.apply(peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.SPARE, TestStateMachine.key(71)))
+                .orThrow();
+        assertEquals(machine.node(1).joined(), machine.node(1).keysValidSince());
+        machine.apply(SYSTEM, new InternalCommand.AdvanceRotation(node, Phase.MOVE_OUT, false))
+                .orThrow();
+        machine.apply(peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.MAIN, TestStateMachine.key(72)))
+                .orThrow();
+        assertEquals(machine.now, machine.node(1).keysValidSince());
+    }
+}

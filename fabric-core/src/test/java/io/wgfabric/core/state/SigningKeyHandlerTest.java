@@ -1,0 +1,144 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.TokenId;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a signing key is published before it is activated, and that the old key is trusted until it is retired.
+ */
+class SigningKeyHandlerTest {
+    private static final Bytes KEY_BYTES = Bytes.of(new byte[] {1});
+    private static final Actor ADMIN =
+            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    @BeforeEach
+    void setUp() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
+    }
+
+    private static InternalCommand.RotateSigningKey rotate(int generation) {
+        return new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, generation, 1, KEY_BYTES, KEY_BYTES);
+    }
+
+    private static InternalCommand.UseSigningKey activate(int generation) {
+        return new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, generation);
+    }
+
+    private static Command.RetireSigningKey retire(int generation) {
+        return new Command.RetireSigningKey(SigningKeyType.TOKEN, generation);
+    }
+
+    private void assertGenerations(int oldest, int active, int newest) {
+        SigningKeyGenerations generations =
+                machine.state.keyring().signing().getOrDefault(SigningKeyType.TOKEN, SigningKeyGenerations.INITIAL);
+        assertEquals(new SigningKeyGenerations(oldest, active, newest, generations.since()), generations);
+    }
+
+    @Test
+    void rotationPublishesActivatesThenRetires() {
+        machine.apply(ADMIN, rotate(2)).orThrow();
+        assertGenerations(1, 1, 2);
+        machine.apply(SYSTEM, activate(2)).orThrow();
+        assertGenerations(1, 2, 2);
+        assertTrue(machine.state.keyring().secrets().containsKey("token-key-2"));
+        machine.apply(SYSTEM, retire(1)).orThrow();
+        assertGenerations(2, 2, 2);
+        assertEquals(
+                "[token-key-2]", machine.state.keyring().publicKeys().keySet().toString());
+        machine.apply(ADMIN, rotate(3)).orThrow();
+        assertGenerations(2, 2, 3);
+    }
+
+    @Test
+    void activationDeletesOldPrivateKey() {
+        machine.apply(ADMIN, rotate(2)).orThrow();
+        machine.apply(SYSTEM, activate(2)).orThrow();
+        machine.apply(ADMIN, retire(1)).orThrow();
+        machine.apply(ADMIN, rotate(3)).orThrow();
+        machine.apply(SYSTEM, activate(3)).orThrow();
+
+        assertEquals("[token-key-3]", machine.state.keyring().secrets().keySet().toString());
+    }
+
+    @Test
+    void retiringKeyRevokesTokensItSigned() {
+        TokenId oldToken = machine.token(1, Role.PEER, 1);
+        machine.apply(ADMIN, rotate(2)).orThrow();
+        machine.apply(SYSTEM, activate(2)).orThrow();
+        machine.now = machine.now.plusSeconds(1);
+        TokenId newToken = machine.token(2, Role.PEER, 1);
+
+        machine.apply(ADMIN, retire(1)).orThrow();
+
+        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 1)));
+        machine.join(newToken, 2).orThrow();
+    }
+
+    @Test
+    void rejectsRepeatedOrOutOfOrderSteps() {
+        for (Command command : new Command[] {activate(1), activate(2), retire(1), rotate(1), rotate(3)}) {
+            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+        }
+        machine.apply(ADMIN, rotate(2)).orThrow();
+        for (Command command : new Command[] {rotate(2), rotate(3), retire(1), activate(1), activate(3)}) {
+            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+        }
+        machine.apply(SYSTEM, activate(2)).orThrow();
+        for (Command command : new Command[] {rotate(3), activate(2), retire(2)}) {
+            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+        }
+        assertGenerations(1, 2, 2);
+    }
+
+    @Test
+    void rejectsSecretWithWrongSealingGeneration() {
+        Command command = new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 2, KEY_BYTES, KEY_BYTES);
+
+        assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(ADMIN, command)));
+    }
+
+    @Test
+    void rejectsEmptyOrOversizedKeys() {
+        for (Bytes invalid : new Bytes[] {Bytes.of(new byte[0]), Bytes.of(new byte[8193])}) {
+            assertEquals(
+                    Reason.INVALID,
+                    reasonOf(machine.apply(
+                            ADMIN,
+                            new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, invalid, KEY_BYTES))));
+            assertEquals(
+                    Reason.INVALID,
+                    reasonOf(machine.apply(
+                            ADMIN,
+                            new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, KEY_BYTES, invalid))));
+        }
+        assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
+    }
+
+    @Test
+    void rotationRequiresAdminAndActivationRequiresSystem() {
+        Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, rotate(2))));
+        machine.apply(ADMIN, rotate(2)).orThrow();
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(ADMIN, activate(2))));
+        machine.apply(SYSTEM, activate(2)).orThrow();
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, retire(1))));
+    }
+}

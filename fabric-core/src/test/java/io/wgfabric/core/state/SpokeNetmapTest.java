@@ -1,0 +1,179 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.MeshSettings;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.PortRange;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Selector;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.access.FilterRule;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.core.netmap.TestNetmaps;
+import io.wgfabric.core.replica.StateView;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that in the hub topology a spoke's netmap contains only what is relevant to that spoke. Node 1 is the hub. */
+class SpokeNetmapTest {
+    private static final Prefix OFFICE = Prefix.parse("192.168.7.0/24");
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+    private final NetmapPublisher publisher = new NetmapPublisher(() -> TestNetmaps.SIGNER);
+    private TokenId token = TokenId.of(0);
+
+    @BeforeEach
+    void setUpHubAndTwoSpokes() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
+                .orThrow();
+        token = machine.token(1, Role.PEER, 0);
+        for (int node = 1; node <= 3; node++) {
+            machine.join(token, node).orThrow();
+        }
+        setEndpoint(1, "192.0.2.1");
+        machine.apply(SYSTEM, new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))))
+                .orThrow();
+        machine.apply(SYSTEM, new Command.SetHub(NodeId.of(1), true)).orThrow();
+        setTopology(Topology.HUB);
+    }
+
+    private void setEndpoint(long node, String address) {
+        apply(
+                node,
+                new InternalCommand.UpdateNode(
+                        NodeId.of(node), new NodeEndpoints(List.of(Address.parse(address)), 1, 2), null));
+    }
+
+    private void apply(long node, Command command) {
+        machine.apply(new Actor(Actor.Kind.PEER, NodeId.of(node).text(), ""), command)
+                .orThrow();
+    }
+
+    private void setTopology(Topology topology) {
+        machine.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)))
+                .orThrow();
+    }
+
+    private FabricView view() {
+        return new StateView(machine.state);
+    }
+
+    private PublishedNetmap netmapFor(long node) {
+        return publisher.at(view(), NodeId.of(node), StateVersion.NONE).orElseThrow();
+    }
+
+    private static Set<NodeId> members(PublishedNetmap published) {
+        return published.netmap().members().stream().map(Netmap.Member::id).collect(Collectors.toSet());
+    }
+
+    private Node node(long number) {
+        return view().node(NodeId.of(number)).orElseThrow();
+    }
+
+    @Test
+    void spokeNetmapContainsOnlyHubsManagersAndItself() {
+        Set<NodeId> managers =
+                view().nodes().stream().filter(Node::isManager).map(Node::id).collect(Collectors.toSet());
+        assertTrue(members(netmapFor(2)).containsAll(managers));
+        assertTrue(members(netmapFor(2)).containsAll(Set.of(NodeId.of(1), NodeId.of(2))));
+        assertFalse(members(netmapFor(2)).contains(NodeId.of(3)));
+        assertTrue(members(netmapFor(1)).containsAll(Set.of(NodeId.of(1), NodeId.of(2), NodeId.of(3))));
+        assertTrue(netmapFor(2).netmap().isFor(NodeId.of(2)));
+        assertFalse(netmapFor(2).netmap().isFor(NodeId.of(1)), "the hub would lose the others");
+    }
+
+    @Test
+    void spokeNetmapChangesOnlyForNodesItsFilterAllows() {
+        AccessRule rule = new AccessRule(
+                List.of(Selector.parse("tag:web")),
+                List.of(Selector.parse("node:node2")),
+                List.of(PortRange.parse("tcp/5432")));
+        machine.apply(SYSTEM, new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)))
+                .orThrow();
+        PublishedNetmap spoke2Netmap = netmapFor(2);
+        assertEquals(List.of(), filter(2), "nobody has the tag");
+
+        machine.join(token, 4).orThrow();
+        assertSame(spoke2Netmap, netmapFor(2));
+        machine.apply(SYSTEM, new Command.TagNode(NodeId.of(4), new TreeSet<>(Set.of("web"))))
+                .orThrow();
+        assertEquals(
+                List.of(new FilterRule(List.of(node(4).addresses().get(0).toPrefix()), null, rule.ports())), filter(2));
+        assertEquals(List.of(), filter(3));
+        assertEquals(List.of(), filter(1), "the hub makes its own of the rules");
+    }
+
+    private List<FilterRule> filter(long node) {
+        Netmap netmap = netmapFor(node).netmap();
+        return netmap.filterRulesFor(netmap.member(NodeId.of(node)).orElseThrow())
+                .orElseThrow();
+    }
+
+    @Test
+    void spokeNetmapIgnoresChangesToOtherSpokes() {
+        PublishedNetmap spoke2Netmap = netmapFor(2);
+        PublishedNetmap spoke3Netmap = netmapFor(3);
+        PublishedNetmap hubNetmap = netmapFor(1);
+
+        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(3))).orThrow();
+        machine.join(token, 4).orThrow();
+
+        assertSame(spoke2Netmap, netmapFor(2));
+        assertNotSame(spoke3Netmap, netmapFor(3));
+        assertNotSame(hubNetmap, netmapFor(1));
+        assertTrue(SpokeNetmapFactory.affects(view(), node(3), node(1)));
+        assertFalse(SpokeNetmapFactory.affects(view(), node(3), node(2)));
+        assertTrue(SpokeNetmapFactory.affects(view(), node(1), node(2)), "a hub concerns everybody");
+
+        setEndpoint(1, "192.0.2.9");
+
+        assertNotSame(spoke2Netmap, netmapFor(2));
+    }
+
+    @Test
+    void spokeNetmapIncludesSubnetRoutesOfOtherSpokes() {
+        apply(3, new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
+        machine.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)))
+                .orThrow();
+
+        assertEquals(List.of(OFFICE), netmapFor(2).netmap().routesViaHubs());
+        assertEquals(List.of(), netmapFor(1).netmap().routesViaHubs(), "a hub sees whose they are");
+    }
+
+    @Test
+    void allNodesShareOneNetmapInFullMesh() {
+        PublishedNetmap before = netmapFor(2);
+
+        setTopology(Topology.MESH);
+
+        assertSame(netmapFor(1), netmapFor(2));
+        assertFalse(before.netmap().isFor(NodeId.of(1)));
+        publisher.retain(view());
+        setTopology(Topology.HUB);
+        assertEquals(members(before), members(netmapFor(2)));
+    }
+}

@@ -1,0 +1,152 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Token;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.StateCodec;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** A state machine for tests, with a settable clock and helpers for common commands. */
+public final class TestStateMachine {
+    public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    public static final Actor SYSTEM = Actor.system("test");
+
+    public FabricState state = FabricState.empty();
+    public Instant now = START;
+    private long requestCount;
+
+    public static TestStateMachine bootstrapped(String... pools) {
+        TestStateMachine machine = new TestStateMachine();
+        machine.apply(SYSTEM, bootstrap(pools)).orThrow();
+        return machine;
+    }
+
+    public static Command bootstrap(String... pools) {
+        return new InternalCommand.BootstrapCluster(
+                ClusterId.of(1),
+                Arrays.stream(pools).map(Prefix::parse).toList(),
+                Bytes.of(new byte[] {1}),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
+    }
+
+    public Outcome apply(Actor actor, Command command) {
+        requestCount++;
+        return apply(actor, new RequestId("r" + requestCount), command);
+    }
+
+    public Outcome apply(Actor actor, RequestId request, Command command) {
+        boolean usesClusterTime = state.cluster() != null && state.cluster().level() >= FeatureLevels.CLUSTER_TIME;
+        return apply(new CommandEnvelope(now, actor, request, command, usesClusterTime ? now : null));
+    }
+
+    /** Applies an envelope after a round trip through the codec, as if it came from the Raft log. */
+    public Outcome apply(CommandEnvelope envelope) {
+        CommandEnvelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
+        FabricStateMachine.ApplyResult result =
+                FabricStateMachine.apply(state, decoded, StateCodec.fingerprint(decoded));
+        state = result.state();
+        return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
+    }
+
+    public TokenId token(long id, Role role, int uses) {
+        apply(SYSTEM, createToken(id, role, uses)).orThrow();
+        return TokenId.of(id);
+    }
+
+    public InternalCommand.CreateToken createToken(long id, Role role, int uses) {
+        return new InternalCommand.CreateToken(
+                TokenId.of(id), role, null, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false);
+    }
+
+    public InternalCommand.CreateToken createTokenWithAddress(long id, Address address) {
+        return new InternalCommand.CreateToken(
+                TokenId.of(id), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
+    }
+
+    public Outcome join(TokenId token, long node) {
+        return join(token, node, Role.PEER);
+    }
+
+    public Outcome join(TokenId token, long node, Role role) {
+        return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
+    }
+
+    /** Joins a manager that supports the latest feature level. */
+    public Outcome joinManager(TokenId token, long node) {
+        InternalCommand.JoinNode join = joinNode(token, node, Role.MGMT);
+        return apply(
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                new InternalCommand.JoinNode(
+                        token,
+                        join.node(),
+                        join.role(),
+                        join.name(),
+                        join.keys(),
+                        join.endpoints(),
+                        new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null)));
+    }
+
+    public static InternalCommand.JoinNode joinNode(TokenId token, long node, Role role) {
+        return new InternalCommand.JoinNode(
+                token,
+                NodeId.of(node),
+                role,
+                new NodeName("node" + node),
+                keys(node),
+                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                role == Role.MGMT ? new ManagerServices("m:7443", "m:7800") : null);
+    }
+
+    public static NodeKeys keys(long seed) {
+        return new NodeKeys(key(2 * seed + 1_000), key(2 * seed + 1_001));
+    }
+
+    public static PublicKey key(long seed) {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        ByteBuffer.wrap(bytes).putLong(seed).put(31, (byte) 1);
+        return PublicKey.of(bytes);
+    }
+
+    public Node node(long id) {
+        return state.find(NodeId.of(id)).orElseThrow();
+    }
+
+    public Token token(TokenId id) {
+        return Objects.requireNonNull(state.tokens().get(id));
+    }
+
+    public static Reason reasonOf(Outcome outcome) {
+        if (outcome instanceof Outcome.Rejected rejected) {
+            return rejected.rejection().reason();
+        }
+        throw new AssertionError("it was accepted: " + outcome);
+    }
+}

@@ -1,0 +1,50 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Operator;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/** Test helpers that copy a state with one part replaced. */
+public final class TestStates {
+    private TestStates() {}
+
+    static StateTransaction transaction(FabricState state) {
+        return new StateTransaction(state, state.revision(), state.time(), Actor.system("test"));
+    }
+
+    static FabricState modify(FabricState state, Consumer<StateTransaction> change) {
+        StateTransaction tx = transaction(state);
+        change.accept(tx);
+        return tx.toState(state.requests(), state.audit(), state.routineAudit());
+    }
+
+    static FabricState with(FabricState state, TreePMap<String, Bytes> secrets) {
+        return modify(state, tx -> tx.secrets = secrets);
+    }
+
+    static FabricState with(FabricState state, Operator operator) {
+        return modify(state, tx -> tx.operators = tx.operators.plus(operator.id(), operator));
+    }
+
+    static FabricState with(FabricState state, IdempotencyTable requests) {
+        return transaction(state).toState(requests, state.audit(), state.routineAudit());
+    }
+
+    public static FabricState with(FabricState state, @Nullable Cluster cluster, AuditChain audit) {
+        return transaction(modify(state, tx -> tx.cluster = cluster))
+                .toState(state.requests(), audit, state.routineAudit());
+    }
+
+    /**
+     * Returns the state after a command, with the revision, time, idempotency table and audit log reset to their
+     * previous values. Even a rejected command changes those.
+     */
+    public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
+        return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))
+                .toState(before.requests(), before.audit(), after.routineAudit());
+    }
+}

@@ -1,0 +1,212 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import org.junit.jupiter.api.Test;
+
+class TokenHandlerTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
+
+    @Test
+    void singleUseTokenAdmitsOneNode() {
+        TokenId token = machine.token(1, Role.PEER, 1);
+        assertInstanceOf(Outcome.Accepted.class, machine.join(token, 1));
+        assertEquals(Reason.TOKEN_USED_UP, reasonOf(machine.join(token, 2)));
+        assertEquals(1, machine.state.nodes().size());
+    }
+
+    @Test
+    void unlimitedTokenAdmitsManyNodes() {
+        TokenId token = machine.token(1, Role.PEER, 0);
+        for (long i = 1; i <= 20; i++) {
+            machine.join(token, i).orThrow();
+        }
+        assertEquals(20, machine.token(token).used());
+        assertEquals(20, machine.token(token).nodes().size());
+    }
+
+    @Test
+    void rejectsExpiredTokenWithRemainingUses() {
+        TokenId token = machine.token(1, Role.PEER, 0);
+        machine.now = machine.now.plusSeconds(3600);
+        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
+    }
+
+    @Test
+    void expiredTokenStaysExpiredWhenClockIsSetBack() {
+        TokenId token = machine.token(1, Role.PEER, 0);
+        machine.now = machine.now.plusSeconds(3600);
+        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 1)));
+        machine.now = TestStateMachine.START;
+        assertEquals(Reason.TOKEN_EXPIRED, reasonOf(machine.join(token, 2)));
+    }
+
+    @Test
+    void rejectsRevokedToken() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        machine.apply(SYSTEM, new Command.RevokeToken(token, false)).orThrow();
+        assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(token, 1)));
+    }
+
+    @Test
+    void peerTokenCannotAdmitManager() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        assertEquals(Reason.TOKEN_WRONG_ROLE, reasonOf(machine.join(token, 1, Role.MGMT)));
+    }
+
+    @Test
+    void rejectsUnknownToken() {
+        assertEquals(Reason.TOKEN_UNKNOWN, reasonOf(machine.join(TokenId.of(9), 1)));
+    }
+
+    @Test
+    void rejectsNotYetValidToken() {
+        InternalCommand.CreateToken template = machine.createToken(1, Role.PEER, 1);
+        machine.apply(
+                        SYSTEM,
+                        new InternalCommand.CreateToken(
+                                template.token(),
+                                template.role(),
+                                machine.now.plusSeconds(60),
+                                template.ttl(),
+                                1,
+                                template.tags(),
+                                null,
+                                false))
+                .orThrow();
+        assertEquals(Reason.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
+    }
+
+    @Test
+    void tokenHolderCannotJoinWithDifferentToken() {
+        TokenId token = machine.token(1, Role.PEER, 1);
+        machine.token(2, Role.PEER, 1);
+        Outcome outcome = machine.apply(
+                new Actor(Actor.Kind.TOKEN, TokenId.of(2).text(), ""), TestStateMachine.joinNode(token, 1, Role.PEER));
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
+    }
+
+    @Test
+    void retriedJoinReturnsOriginalOutcomeAndConsumesOneUse() {
+        TokenId token = machine.token(1, Role.PEER, 2);
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
+        RequestId request = new RequestId("once");
+        Outcome first = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
+        Outcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER));
+        assertEquals(first, second);
+        assertEquals(1, machine.token(token).used());
+    }
+
+    @Test
+    void rejectsRequestIdReusedForDifferentCommand() {
+        TokenId token = machine.token(1, Role.PEER, 2);
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
+        RequestId request = new RequestId("once");
+        machine.apply(actor, request, TestStateMachine.joinNode(token, 1, Role.PEER))
+                .orThrow();
+        Outcome second = machine.apply(actor, request, TestStateMachine.joinNode(token, 2, Role.PEER));
+        assertEquals(Reason.REQUEST_ID_REUSED, reasonOf(second));
+    }
+
+    @Test
+    void rejectedJoinChangesNothing() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        machine.join(token, 1).orThrow();
+        FabricState before = machine.state;
+        Outcome outcome = machine.apply(
+                new Actor(Actor.Kind.TOKEN, token.text(), ""),
+                new InternalCommand.JoinNode(
+                        token,
+                        NodeId.of(2),
+                        Role.PEER,
+                        before.find(NodeId.of(1)).orElseThrow().name(),
+                        TestStateMachine.keys(2),
+                        before.find(NodeId.of(1)).orElseThrow().endpoints(),
+                        null));
+        assertEquals(Reason.NAME_TAKEN, reasonOf(outcome));
+        assertEquals(before.nodes(), machine.state.nodes());
+        assertEquals(before.tokens(), machine.state.tokens());
+        assertEquals(before.addresses(), machine.state.addresses());
+    }
+
+    @Test
+    void rejectsJoinWithDuplicateKey() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        machine.join(token, 1).orThrow();
+        InternalCommand.JoinNode join = TestStateMachine.joinNode(token, 2, Role.PEER);
+        Outcome outcome = machine.apply(
+                new Actor(Actor.Kind.TOKEN, token.text(), ""),
+                new InternalCommand.JoinNode(
+                        token, NodeId.of(2), Role.PEER, join.name(), TestStateMachine.keys(1), join.endpoints(), null));
+        assertEquals(Reason.KEY_TAKEN, reasonOf(outcome));
+    }
+
+    @Test
+    void cascadingRevocationQuarantinesJoinedNodes() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        TokenId otherToken = machine.token(2, Role.PEER, 5);
+        machine.join(token, 1).orThrow();
+        machine.join(token, 2).orThrow();
+        machine.join(otherToken, 3).orThrow();
+        machine.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
+        assertFalse(machine.node(1).isActive());
+        assertFalse(machine.node(2).isActive());
+        assertTrue(machine.node(3).isActive());
+    }
+
+    @Test
+    void tokenWithFixedAddressAssignsThatAddress() {
+        Address fixedAddress = Address.parse("10.0.0.77");
+        machine.apply(SYSTEM, machine.createTokenWithAddress(1, fixedAddress)).orThrow();
+        machine.join(TokenId.of(1), 1).orThrow();
+        assertEquals(fixedAddress, machine.node(1).addresses().get(0));
+        assertEquals(
+                Reason.ADDRESS_TAKEN, reasonOf(machine.apply(SYSTEM, machine.createTokenWithAddress(2, fixedAddress))));
+    }
+
+    @Test
+    void peerCannotCreateTokens() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        machine.join(token, 1).orThrow();
+        Actor peer = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(peer, machine.createToken(2, Role.PEER, 1))));
+    }
+
+    @Test
+    void peerCanRemoveOnlyItself() {
+        TokenId token = machine.token(1, Role.PEER, 5);
+        machine.join(token, 1).orThrow();
+        machine.join(token, 2).orThrow();
+        Actor peer = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(peer, new Command.RemoveNode(NodeId.of(2), "no"))));
+        machine.apply(peer, new Command.RemoveNode(NodeId.of(1), "leaves")).orThrow();
+        assertTrue(machine.state.find(NodeId.of(1)).isEmpty());
+    }
+
+    @Test
+    void lastManagerCannotBeRemoved() {
+        TokenId token = machine.token(1, Role.MGMT, 5);
+        machine.join(token, 1, Role.MGMT).orThrow();
+        assertEquals(
+                Reason.LAST_MANAGER, reasonOf(machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "oops"))));
+        machine.join(token, 2, Role.MGMT).orThrow();
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "replaced")).orThrow();
+        Node remaining = machine.node(2);
+        assertTrue(remaining.isManager());
+    }
+}

@@ -1,0 +1,96 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.RemovedNode;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.replica.StateView;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class TombstoneTableTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/8");
+    private TokenId token = TokenId.of(1);
+
+    @BeforeEach
+    void createToken() {
+        token = machine.token(1, Role.PEER, 0);
+    }
+
+    private void joinAndRemove(long id) {
+        machine.join(token, id).orThrow();
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(id), "broken")).orThrow();
+    }
+
+    private List<NodeId> visibleTombstones() {
+        return new StateView(machine.state)
+                .removedNodes().stream().map(RemovedNode::id).toList();
+    }
+
+    @Test
+    void tombstoneRecordsActorTimeAndReason() {
+        machine.join(token, 1).orThrow();
+        machine.now = machine.now.plusSeconds(5);
+        Actor self = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "192.0.2.1");
+        machine.apply(self, new Command.RemoveNode(NodeId.of(1), "left")).orThrow();
+        RemovedNode removed =
+                new StateView(machine.state).removedNode(NodeId.of(1)).orElseThrow();
+        assertEquals(machine.now, removed.removed());
+        assertEquals("left", removed.cause());
+        assertEquals(self, removed.by());
+        assertEquals("node1", removed.node().name().text());
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
+    }
+
+    @Test
+    void evictsOldestTombstonesAtLimit() {
+        for (int i = 1; i <= Limits.MAX_TOMBSTONES + 3; i++) {
+            machine.now = machine.now.plusMillis(1);
+            joinAndRemove(i);
+        }
+        List<NodeId> visibleTombstones = visibleTombstones();
+        assertEquals(Limits.MAX_TOMBSTONES, visibleTombstones.size());
+        assertEquals(NodeId.of(4), visibleTombstones.get(0));
+        assertEquals(NodeId.of(Limits.MAX_TOMBSTONES + 3L), visibleTombstones.get(visibleTombstones.size() - 1));
+    }
+
+    @Test
+    void expiredTombstoneIsHiddenThenEvictedOnNextRemoval() {
+        joinAndRemove(1);
+        token = machine.token(2, Role.PEER, 0);
+        machine.join(token, 2).orThrow();
+        machine.now = machine.now.plus(Limits.TOMBSTONE_RETENTION).minusMillis(1);
+        machine.apply(
+                        SYSTEM,
+                        new InternalCommand.UpdateNode(
+                                NodeId.of(2), machine.node(2).endpoints(), null))
+                .orThrow();
+        assertEquals(List.of(NodeId.of(1)), visibleTombstones());
+        machine.now = machine.now.plusMillis(1);
+        machine.apply(
+                        SYSTEM,
+                        new InternalCommand.UpdateNode(
+                                NodeId.of(2), machine.node(2).endpoints(), null))
+                .orThrow();
+        assertEquals(List.of(), visibleTombstones());
+        machine.now = machine.now.plusMillis(1);
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(2), "broken")).orThrow();
+        assertEquals(1, machine.state.removed().nodes().order().size());
+    }
+
+    @Test
+    void rejoiningDeletesTombstone() {
+        joinAndRemove(1);
+        machine.join(token, 1).orThrow();
+        assertTrue(new StateView(machine.state).removedNode(NodeId.of(1)).isEmpty());
+    }
+}
