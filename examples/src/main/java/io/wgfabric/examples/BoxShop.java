@@ -9,7 +9,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.EmbeddedManager;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -67,7 +67,8 @@ final class BoxShop {
 
     /** Returns the join token for the boxes of an order. A repeat within a minute gets the same one, at any member. */
     CompletionStage<String> sell(String customer, String order, int boxes) {
-        NewToken wish = NewToken.builder().uses(boxes).ttl(Duration.ofDays(7)).build();
+        CreateTokenRequest wish =
+                CreateTokenRequest.builder().uses(boxes).ttl(Duration.ofDays(7)).build();
         return fabric.get()
                 .tenant(customer)
                 .issue(SHOP, new RequestId("order-" + order), wish)

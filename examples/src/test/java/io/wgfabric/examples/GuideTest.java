@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.Jvm;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
@@ -86,7 +86,7 @@ class GuideTest {
     void dependenciesHaveTheVersionsOfTheBuild() throws IOException {
         List<String> versions =
                 found(Pattern.compile("<version>(.*)</version>"), String.join("", blocks("docs/EMBEDDING.md", "xml")));
-        assertEquals(Set.of(Version.text(), SpringBootVersion.getVersion()), Set.copyOf(versions));
+        assertEquals(Set.of(BuildVersion.text(), SpringBootVersion.getVersion()), Set.copyOf(versions));
     }
 
     @Test

@@ -15,7 +15,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.CertificateRequest;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.Handler;
@@ -90,7 +90,7 @@ class MountsTest {
                         .issue(
                                 Actor.application("test"),
                                 new RequestId("1"),
-                                NewToken.builder().uses(2).build())
+                                CreateTokenRequest.builder().uses(2).build())
                         .toCompletableFuture()
                         .join()
                         .text();

@@ -8,8 +8,8 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.presence.MonotonicClock;
-import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.CertificateResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -166,11 +166,11 @@ public final class CertificateRenewal {
 
     private X509Certificate renew(X509Certificate stored) throws IOException {
         KeyPair key = new KeyPair(stored.getPublicKey(), store.tlsKey());
-        CertificateAnswer answer = client.call(
+        CertificateResponse answer = client.call(
                 "POST",
                 "/v1/nodes/" + identity.node() + "/certificate",
                 new CertificateRequest(Certificates.createCsr(key)),
-                CertificateAnswer.class);
+                CertificateResponse.class);
         X509Certificate fresh = Certificates.decode(answer.certificate());
         TrustBundle offered = store.authorities().update(answer.authorities(), clock.instant());
         requireOwn(fresh, stored, offered);

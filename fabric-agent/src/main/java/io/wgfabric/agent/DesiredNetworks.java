@@ -26,7 +26,7 @@ import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.state.TenantHandler;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,7 +58,7 @@ final class DesiredNetworks {
             int mtu,
             Collection<Prefix> attached,
             @Nullable NodeId exit,
-            Function<Pair, @Nullable PresharedKey> preshared) {
+            Function<PeerPair, @Nullable PresharedKey> preshared) {
 
         boolean isAttached(Prefix route) {
             return attached.stream().anyMatch(own -> own.contains(route));
@@ -298,8 +298,8 @@ final class DesiredNetworks {
             Member other,
             InterfaceSlot plane,
             WireGuardKeys keys,
-            Function<Pair, @Nullable PresharedKey> known) {
-        Pair pair = PairKeys.pair(self, other, plane);
+            Function<PeerPair, @Nullable PresharedKey> known) {
+        PeerPair pair = PairKeys.pair(self, other, plane);
         if (pair.generation() == 0) {
             return PresharedKey.NONE;
         }

@@ -21,11 +21,11 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
+import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.DeviceReport;
-import io.wgfabric.core.wire.Devices.DeviceKey;
-import io.wgfabric.core.wire.Devices.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -270,10 +270,12 @@ final class Gateway {
     }
 
     /** Sets the devices with which this gateway begins a handshake, on any thread. */
-    void call(List<HeartbeatAnswer.Call> devices) {
+    void call(List<HeartbeatResponse.DeviceEndpoint> devices) {
         calls = devices.stream()
                 .collect(Collectors.toMap(
-                        HeartbeatAnswer.Call::device, HeartbeatAnswer.Call::endpoint, (one, other) -> one));
+                        HeartbeatResponse.DeviceEndpoint::device,
+                        HeartbeatResponse.DeviceEndpoint::endpoint,
+                        (one, other) -> one));
     }
 
     /**
@@ -290,7 +292,7 @@ final class Gateway {
         List<Map.Entry<NodeId, ActualPeer>> due = met.entrySet().stream()
                 .sorted(Comparator.comparingLong(each ->
                         told.getOrDefault(each.getKey(), new Told(null, 0)).turn()))
-                .limit(Heartbeat.Carrying.MAX_DEVICES)
+                .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
                 .toList();
         List<DeviceReport> reports = new ArrayList<>();
         for (Map.Entry<NodeId, ActualPeer> each : due) {

@@ -20,8 +20,8 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -90,7 +90,7 @@ public final class Join {
      * @throws IOException if the folder cannot be written, or a node has joined from it already
      * @throws TunnelException if this system cannot have a tunnel
      */
-    public static JoinAnswer join(NodeStore store, Plan plan) throws IOException {
+    public static JoinResponse join(NodeStore store, Plan plan) throws IOException {
         return join(store, plan, HostNetworks.attached(), null);
     }
 
@@ -99,11 +99,11 @@ public final class Join {
      *
      * @param waiting gets one line now and then that says for which managers it waits
      */
-    public static JoinAnswer join(NodeStore store, Plan plan, Consumer<String> waiting) throws IOException {
+    public static JoinResponse join(NodeStore store, Plan plan, Consumer<String> waiting) throws IOException {
         return join(store, plan, HostNetworks.attached(), waiting);
     }
 
-    static JoinAnswer join(
+    static JoinResponse join(
             NodeStore store, Plan plan, List<HostNetworks.Attached> attached, @Nullable Consumer<String> waiting)
             throws IOException {
         if (store.hasJoined()) {
@@ -123,7 +123,7 @@ public final class Join {
             RequestId request = store.beginJoin(sha256(plan.token()));
             recorded = NodeAdmission.deriveRequestId(
                     request, store.joiningTlsKeys().getPublic());
-            JoinAnswer answer = ask(store, plan, token, request, waiting);
+            JoinResponse answer = ask(store, plan, token, request, waiting);
             LOGGER.log(
                     Level.INFO,
                     "joined as {0} ({1}), request {2}",
@@ -192,7 +192,7 @@ public final class Join {
         return token;
     }
 
-    private static JoinAnswer ask(
+    private static JoinResponse ask(
             NodeStore store, Plan plan, JoinToken token, RequestId request, @Nullable Consumer<String> waiting)
             throws IOException {
         InstantSource clock = InstantSource.system();
@@ -203,7 +203,7 @@ public final class Join {
         ControlClient client = new ControlClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.joiningTlsKeys();
         List<Address> addresses = Reach.addresses(plan.advertise(), managers);
-        JoinAnswer answer = insist(
+        JoinResponse answer = insist(
                 client,
                 new JoinRequest(
                         request,
@@ -230,7 +230,7 @@ public final class Join {
                 tls.getPrivate(),
                 answer.certificate(),
                 authorities,
-                answer.signed());
+                answer.signedNetmap());
         return answer;
     }
 
@@ -238,7 +238,7 @@ public final class Join {
      * Sends the request, and repeats it if the caller waits for a manager. Each attempt is the same request, so that
      * one which was taken but not answered costs no second use.
      */
-    private static JoinAnswer insist(ControlClient client, JoinRequest request, @Nullable Consumer<String> waiting) {
+    private static JoinResponse insist(ControlClient client, JoinRequest request, @Nullable Consumer<String> waiting) {
         Reminder reminder = null;
         while (true) {
             try {
@@ -246,7 +246,7 @@ public final class Join {
                         "POST",
                         "/v1/join",
                         request,
-                        JoinAnswer.class,
+                        JoinResponse.class,
                         request.request().text());
             } catch (ControlException e) {
                 if (waiting == null || !e.isPassing()) {
@@ -266,12 +266,12 @@ public final class Join {
      * Returns the authorities to believe. The server has proved the pin; its answer is checked against it all the same.
      */
     private static TrustBundle check(
-            NodeStore store, JoinToken token, PinnedTrustManager trust, JoinAnswer answer, InstantSource clock) {
+            NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse answer, InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
         if (pinned == null || !answer.cluster().equals(token.cluster())) {
             throw new ControlException(403, "untrusted", "the manager's answer is not of the token's cluster");
         }
-        SignedNetmap netmap = answer.signed();
+        SignedNetmap netmap = answer.signedNetmap();
         if (netmap == null && !answer.node().isPending()) {
             throw new ControlException(403, "untrusted", "the manager's answer has no configuration");
         }

@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.api.PublicKey;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ final class Metrics {
         boolean quarantined = hearing.isQuarantined();
         ActualNetwork actual = interfaces.get();
         return new NodeMetrics(
-                Version.text(),
+                BuildVersion.text(),
                 backend,
                 quarantined,
                 quarantined ? Vitals.NONE : progress.vitals(),

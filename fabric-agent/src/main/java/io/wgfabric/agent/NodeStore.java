@@ -18,7 +18,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -98,7 +98,7 @@ public final class NodeStore {
     }
 
     /** @param key the key in Base64 */
-    private record StoredPairKey(Pair pair, String key) {
+    private record StoredPairKey(PeerPair pair, String key) {
         @Override
         public String toString() {
             return "StoredPairKey[" + pair + "]";
@@ -345,11 +345,11 @@ public final class NodeStore {
     }
 
     /** Returns the pre-shared keys that the node was given. */
-    Map<Pair, PresharedKey> pairKeys() throws IOException {
+    Map<PeerPair, PresharedKey> pairKeys() throws IOException {
         if (!Files.exists(folder.resolve(PRESHARED))) {
             return Map.of();
         }
-        Map<Pair, PresharedKey> keys = new HashMap<>();
+        Map<PeerPair, PresharedKey> keys = new HashMap<>();
         try {
             for (StoredPairKey stored : read(PRESHARED, StoredPairKey[].class)) {
                 keys.put(stored.pair(), PresharedKey.of(Base64.getDecoder().decode(stored.key())));
@@ -360,7 +360,7 @@ public final class NodeStore {
         return Map.copyOf(keys);
     }
 
-    void savePairKeys(Map<Pair, PresharedKey> keys) throws IOException {
+    void savePairKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
         StoredPairKey[] stored = keys.entrySet().stream()
                 .map(each -> new StoredPairKey(
                         each.getKey(),

@@ -9,9 +9,9 @@ import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import io.wgfabric.core.wire.PresharedKeyResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -43,8 +43,8 @@ final class PairKeys {
     private final ScheduledExecutorService talking;
     private final Runnable learned;
 
-    private volatile Map<Pair, PresharedKey> known;
-    private volatile Set<Pair> needed = Set.of();
+    private volatile Map<PeerPair, PresharedKey> known;
+    private volatile Set<PeerPair> needed = Set.of();
     private StateVersion followed = StateVersion.NONE;
     /** This field and the next one are used by the talking thread alone. */
     private Duration pause = Watch.MIN_PAUSE;
@@ -61,7 +61,7 @@ final class PairKeys {
         known = stored(store);
     }
 
-    private static Map<Pair, PresharedKey> stored(NodeStore store) {
+    private static Map<PeerPair, PresharedKey> stored(NodeStore store) {
         try {
             return store.pairKeys();
         } catch (IOException e) {
@@ -71,8 +71,8 @@ final class PairKeys {
     }
 
     /** Returns a pair on a plane, under the keys that everybody knows; of generation 0 if it has no pre-shared key. */
-    static Pair pair(Member self, Member other, InterfaceSlot plane) {
-        return new Pair(
+    static PeerPair pair(Member self, Member other, InterfaceSlot plane) {
+        return new PeerPair(
                 Math.min(self.keys().generation(plane), other.keys().generation(plane)),
                 self.keys().key(plane),
                 other.id(),
@@ -80,7 +80,7 @@ final class PairKeys {
     }
 
     /** Returns the pre-shared key of a pair; null if it is not known yet. */
-    @Nullable PresharedKey of(Pair pair) {
+    @Nullable PresharedKey of(PeerPair pair) {
         return known.get(pair);
     }
 
@@ -105,8 +105,8 @@ final class PairKeys {
      * Returns the pairs that need a pre-shared key. Those without an entry now are among them: they may need one when
      * no manager is there.
      */
-    static Set<Pair> needed(Netmap netmap, Member self) {
-        Set<Pair> pairs = new LinkedHashSet<>();
+    static Set<PeerPair> needed(Netmap netmap, Member self) {
+        Set<PeerPair> pairs = new LinkedHashSet<>();
         for (Member other : netmap.agents()) {
             boolean spokes = netmap.isHubAndSpoke() && !self.isHub() && !other.isHub();
             if (other.id().equals(self.id()) || spokes) {
@@ -115,7 +115,7 @@ final class PairKeys {
             for (InterfaceSlot plane : knowsSpare(self) || knowsSpare(other)
                     ? InterfaceSlot.values()
                     : new InterfaceSlot[] {InterfaceSlot.MAIN}) {
-                Pair pair = pair(self, other, plane);
+                PeerPair pair = pair(self, other, plane);
                 if (pair.generation() != 0) {
                     pairs.add(pair);
                 }
@@ -129,14 +129,14 @@ final class PairKeys {
         return member.usesSpare() || DesiredNetworks.phase(member) == KeyRotation.Phase.READY;
     }
 
-    private List<Pair> missing() {
-        Map<Pair, PresharedKey> have = known;
+    private List<PeerPair> missing() {
+        Map<PeerPair, PresharedKey> have = known;
         return needed.stream().filter(pair -> !have.containsKey(pair)).toList();
     }
 
     private void ask() {
         try {
-            List<Pair> missing = missing();
+            List<PeerPair> missing = missing();
             for (int from = 0; from < missing.size(); from += Limits.MAX_PSKS_PER_REQUEST) {
                 ask(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
             }
@@ -161,15 +161,15 @@ final class PairKeys {
         ask();
     }
 
-    private void ask(List<Pair> pairs) throws IOException {
-        PresharedKeyAnswer answer = client.call(
+    private void ask(List<PeerPair> pairs) throws IOException {
+        PresharedKeyResponse answer = client.call(
                 "POST",
                 "/v1/nodes/" + self + "/preshared-keys",
                 new PresharedKeyRequest(pairs),
-                PresharedKeyAnswer.class,
+                PresharedKeyResponse.class,
                 PresenceTracker.HEARTBEAT_INTERVAL);
-        Map<Pair, PresharedKey> given = new HashMap<>();
-        for (PresharedKeyAnswer.Given each : answer.keys()) {
+        Map<PeerPair, PresharedKey> given = new HashMap<>();
+        for (PresharedKeyResponse.IssuedKey each : answer.keys()) {
             if (pairs.contains(each.pair())) {
                 given.put(each.pair(), PresharedKey.of(each.key().toArray()));
             }
@@ -181,8 +181,8 @@ final class PairKeys {
     }
 
     /** Takes new keys in and drops those that are not needed any more. The keys are stored before they are used. */
-    private synchronized void change(Map<Pair, PresharedKey> given) throws IOException {
-        Map<Pair, PresharedKey> next = new HashMap<>(known);
+    private synchronized void change(Map<PeerPair, PresharedKey> given) throws IOException {
+        Map<PeerPair, PresharedKey> next = new HashMap<>(known);
         next.putAll(given);
         next.keySet().retainAll(needed);
         if (!next.equals(known)) {

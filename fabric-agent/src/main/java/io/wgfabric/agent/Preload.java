@@ -3,8 +3,8 @@ package io.wgfabric.agent;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.net.ProxySelector;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -40,7 +40,7 @@ public final class Preload extends Thread {
                 tls.createSSLEngine();
                 ProxySelector.getDefault();
                 RecordCodec.warmUp(JoinRequest.class);
-                RecordCodec.warmUp(JoinAnswer.class);
+                RecordCodec.warmUp(JoinResponse.class);
             }
             RecordCodec.warmUp(Netmap.class);
             RecordCodec.warmUp(NetmapDelta.class);

@@ -17,13 +17,13 @@ import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.Bodies;
-import io.wgfabric.core.wire.Devices.GatewayKeys;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.core.wire.Version;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -128,7 +128,7 @@ final class Reporting {
     private @Nullable List<Address> addresses;
 
     /** The duty that the last answer of a manager named. */
-    private HeartbeatAnswer.@Nullable Duty duty;
+    private HeartbeatResponse.@Nullable MonitoringAssignment duty;
     /** Whether the WireGuard of any manager has seen this node. */
     private boolean sighted;
 
@@ -235,7 +235,7 @@ final class Reporting {
             client.call(
                     "POST",
                     "/v1/nodes/" + identity.node() + "/keys",
-                    new Bodies.NewKey(plane, key),
+                    new ApiRequests.PublishKeyRequest(plane, key),
                     Void.class,
                     UUID.randomUUID().toString());
         } catch (ControlException e) {
@@ -358,14 +358,15 @@ final class Reporting {
         return beat(now, now.vitals().traffic(), ofPairs ? turns.next(pairs, beats.isResting()) : null);
     }
 
-    private Heartbeat beat(Convergence now, Heartbeat.@Nullable Traffic traffic, @Nullable List<PairReport> pairs) {
+    private Heartbeat beat(
+            Convergence now, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<PairReport> pairs) {
         VerifiedNetmap have = hearing.verified();
         String why = open;
         return new Heartbeat(
                 now.applied().epoch(),
                 now.applied().revision(),
                 now.settled().epoch() == now.applied().epoch() ? now.settled().revision() : Revision.ZERO,
-                Version.text(),
+                BuildVersion.text(),
                 backend.get(),
                 now.vitals().livePeers(),
                 traffic,
@@ -374,8 +375,10 @@ final class Reporting {
                 hearing.refused(),
                 now.awaited(),
                 pairs,
-                why.isEmpty() ? null : why.substring(0, Math.min(why.length(), Heartbeat.MAX_REASON)),
-                duty == null ? null : new Heartbeat.Carrying(SiteLines.unreachable(duty.networks()), gateway.report()));
+                why.isEmpty() ? null : why.substring(0, Math.min(why.length(), Heartbeat.MAX_REASON_LENGTH)),
+                duty == null
+                        ? null
+                        : new Heartbeat.ForwardingReport(SiteLines.unreachable(duty.networks()), gateway.report()));
     }
 
     /**
@@ -413,7 +416,7 @@ final class Reporting {
                 client.call(
                         "PUT",
                         "/v1/nodes/" + identity.node() + "/reach",
-                        new Bodies.Reach(news.get(), null),
+                        new ApiRequests.UpdateEndpointsRequest(news.get(), null),
                         Void.class);
             } catch (ControlException e) {
                 // This happens, for instance, while some managers cannot read it yet.
@@ -455,7 +458,8 @@ final class Reporting {
         if (answer.isBlank()) {
             return false;
         }
-        HeartbeatAnswer read = RecordCodec.readResponse(answer.getBytes(StandardCharsets.UTF_8), HeartbeatAnswer.class);
+        HeartbeatResponse read =
+                RecordCodec.readResponse(answer.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = read.duty();
         gateway.call(duty == null ? List.of() : duty.calls());
         Endpoint seen = read.seen();

@@ -5,7 +5,7 @@ import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.wire.Heartbeat.Traffic;
+import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param traffic null as long as the interfaces were not read
  * @param pairs each for itself, in the order of the configuration
  */
-record Vitals(int livePeers, @Nullable Traffic traffic, List<PairReport> pairs) {
+record Vitals(int livePeers, @Nullable TrafficStats traffic, List<PairReport> pairs) {
     static final Vitals NONE = new Vitals(0, null, List.of());
 
     Vitals {
@@ -63,7 +63,7 @@ record Vitals(int livePeers, @Nullable Traffic traffic, List<PairReport> pairs) 
                 .count();
         return new Vitals(
                 (int) live,
-                new Traffic(
+                new TrafficStats(
                         ages.getCount() == 0 ? null : ages.getMin(),
                         alive.getCount() == 0 ? null : alive.getMax(),
                         all.stream().mapToLong(ActualPeer::receivedBytes).sum(),

@@ -31,7 +31,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -82,7 +82,7 @@ class RotationCrashTest {
         final NodeId id;
         final Address address;
         final SimulatedTunnel tunnel = new SimulatedTunnel();
-        final Map<Pair, PresharedKey> preshared = new HashMap<>();
+        final Map<PeerPair, PresharedKey> preshared = new HashMap<>();
         WireGuardKeys stored;
         Netmap netmap;
 
@@ -194,7 +194,7 @@ class RotationCrashTest {
 
         /** Gives a node some of the pre-shared keys that it needs, and no others, as a manager would derive them. */
         private static void learn(Node node, int count) {
-            Set<Pair> needed = PairKeys.needed(node.netmap, node.self());
+            Set<PeerPair> needed = PairKeys.needed(node.netmap, node.self());
             node.preshared.keySet().retainAll(needed);
             needed.stream()
                     .filter(pair -> !node.preshared.containsKey(pair))
@@ -202,7 +202,7 @@ class RotationCrashTest {
                     .forEach(pair -> node.preshared.put(pair, derived(pair)));
         }
 
-        private static PresharedKey derived(Pair pair) {
+        private static PresharedKey derived(PeerPair pair) {
             boolean inOrder = pair.own().compareTo(pair.other()) < 0;
             return PresharedKey.of(Bytes.sha256(
                             new byte[] {(byte) pair.generation()},

@@ -19,7 +19,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.wire.Heartbeat.Traffic;
+import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,21 +58,21 @@ class VitalsTest {
                         plane(peer(lately, 10, 1), peer(longAgo, 20, 2), peer(null, 0, 4)), plane(peer(fresh, 40, 8))),
                 NOW);
 
-        assertEquals(new Vitals(1, new Traffic(3L, 120L, 70, 15), List.of()), vitals);
+        assertEquals(new Vitals(1, new TrafficStats(3L, 120L, 70, 15), List.of()), vitals);
     }
 
     @Test
     void nodeWithoutHandshakesHasNoAges() {
         Vitals vitals = Vitals.of(new ActualNetwork(plane(peer(null, 0, 92)), ActualPlane.absent()), NOW);
 
-        assertEquals(new Vitals(0, new Traffic(null, null, 0, 92), List.of()), vitals);
+        assertEquals(new Vitals(0, new TrafficStats(null, null, 0, 92), List.of()), vitals);
     }
 
     @Test
     void handshakeOfTheFutureWasJustNow() {
         Vitals vitals = Vitals.of(new ActualNetwork(plane(peer(NOW.plusSeconds(9), 1, 1)), ActualPlane.absent()), NOW);
 
-        assertEquals(new Vitals(1, new Traffic(0L, 0L, 1, 1), List.of()), vitals);
+        assertEquals(new Vitals(1, new TrafficStats(0L, 0L, 1, 1), List.of()), vitals);
     }
 
     @Test

@@ -27,15 +27,15 @@ import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.DeviceHandler;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.Devices.DeviceConfig;
-import io.wgfabric.core.wire.Devices.DeviceImport;
-import io.wgfabric.core.wire.Devices.DeviceJoin;
-import io.wgfabric.core.wire.Devices.DeviceKey;
-import io.wgfabric.core.wire.Devices.GatewayKeys;
-import io.wgfabric.core.wire.Devices.GatewayList;
-import io.wgfabric.core.wire.Devices.ImportedPeer;
-import io.wgfabric.core.wire.Devices.NewDevice;
-import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
+import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.DeviceMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceMessages.ImportedPeer;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ public final class DeviceAdmission {
     }
 
     /** Adds a device on behalf of an operator. A retry with the same request ID and key returns the same device. */
-    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, NewDevice spec, PublicKey key) {
+    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
         return ensureGateways(Boolean.TRUE.equals(spec.exit()))
                 .thenCompose(view -> admit(view, actor, request, null, spec, key));
     }
@@ -91,7 +91,8 @@ public final class DeviceAdmission {
      *
      * @param remoteAddress the client's network address, for the audit log
      */
-    public CompletionStage<DeviceConfig> join(DeviceJoin join, RequestId request, PublicKey key, String remoteAddress) {
+    public CompletionStage<DeviceConfig> join(
+            DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
         JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
         if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
@@ -113,7 +114,8 @@ public final class DeviceAdmission {
             if (gatewaySettings(view) != null) {
                 return CompletableFuture.completedStage(view);
             }
-            InternalCommand.SetGateways initial = setGatewaysCommand(view, new NewGateways(null, null, null, null));
+            InternalCommand.SetGateways initial =
+                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null));
             requireExitNodes(exit, initial.nodes().stream().flatMap(id -> view.node(id).stream()));
             return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
                     .thenApply(outcome -> {
@@ -127,7 +129,12 @@ public final class DeviceAdmission {
     }
 
     private CompletionStage<DeviceConfig> admit(
-            FabricView view, Actor actor, RequestId request, @Nullable TokenId token, NewDevice spec, PublicKey key) {
+            FabricView view,
+            Actor actor,
+            RequestId request,
+            @Nullable TokenId token,
+            AddDeviceRequest spec,
+            PublicKey key) {
         NodeId id = DerivedIds.node(keyring.cluster(), actor.id(), request);
         boolean exit = Boolean.TRUE.equals(spec.exit());
         if (view.node(id).isPresent()) {
@@ -205,12 +212,12 @@ public final class DeviceAdmission {
     }
 
     /** Updates the gateway configuration. A retry with the same request ID does not generate another key. */
-    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, NewGateways spec) {
+    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
         return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
     /** Imports an existing WireGuard server, which the gateways replace. Skips peers that are already devices. */
-    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImport server) {
+    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
         return updateGateways(actor, request, server, view -> {
             List<Node> nodes = selectGateways(view, server.gateways());
             requireExitNodes(server.exit(), nodes.stream());
@@ -267,7 +274,7 @@ public final class DeviceAdmission {
                 .thenApply(accepted -> list(fabric.view()));
     }
 
-    private InternalCommand.SetGateways setGatewaysCommand(FabricView view, NewGateways spec) {
+    private InternalCommand.SetGateways setGatewaysCommand(FabricView view, SetGatewaysRequest spec) {
         GatewaySettings current = gatewaySettings(view);
         List<Node> nodes = selectGateways(view, spec);
         Bytes generatedKey = Bytes.of(Sealer.generateKey());
@@ -282,7 +289,7 @@ public final class DeviceAdmission {
                 List.of());
     }
 
-    private List<Node> selectGateways(FabricView view, NewGateways spec) {
+    private List<Node> selectGateways(FabricView view, SetGatewaysRequest spec) {
         List<String> names = spec.nodes();
         if (names != null) {
             return names.stream()
@@ -299,7 +306,7 @@ public final class DeviceAdmission {
     }
 
     private static GatewaySettings mergeSettings(
-            FabricView view, NewGateways spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+            FabricView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
         GatewaySettings current = gatewaySettings(view);
         String host = Optional.ofNullable(spec.host())
                 .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))

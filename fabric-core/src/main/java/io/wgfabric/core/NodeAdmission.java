@@ -28,8 +28,8 @@ import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -94,12 +94,12 @@ public final class NodeAdmission {
      *
      * @param remoteAddress the client's network address, for the audit log
      */
-    public CompletionStage<JoinAnswer> join(JoinRequest request, String remoteAddress) {
+    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress) {
         return CompletableFuture.completedFuture(request)
                 .thenComposeAsync(joinRequest -> verify(joinRequest, remoteAddress), fabric.workers());
     }
 
-    private CompletionStage<JoinAnswer> verify(JoinRequest request, String remoteAddress) {
+    private CompletionStage<JoinResponse> verify(JoinRequest request, String remoteAddress) {
         JoinTokenCodec.Verification verification = keyring.tokens().verify(request.token());
         if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
             rejections.record("join", invalid.rejection().reason(), remoteAddress);
@@ -139,7 +139,7 @@ public final class NodeAdmission {
 
     /** Logs the result of a join. Failures are logged at debug level because any client can cause them at will. */
     private static void logResult(
-            Actor actor, RequestId requestId, @Nullable JoinAnswer response, @Nullable Throwable failure) {
+            Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
         if (response != null) {
             Node node = response.node();
             LOGGER.log(
@@ -186,7 +186,7 @@ public final class NodeAdmission {
                 .thenCompose(ignored -> removePredecessor(command, deadline));
     }
 
-    private CompletionStage<JoinAnswer> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
+    private CompletionStage<JoinResponse> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
         if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
             return commit(actor, requestId, command, tlsKey);
         }
@@ -199,7 +199,7 @@ public final class NodeAdmission {
         });
     }
 
-    private CompletionStage<JoinAnswer> commit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
+    private CompletionStage<JoinResponse> commit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
         NodeIdentity identity = new NodeIdentity(keyring.cluster(), command.role(), command.node());
         Revision submittedAt = fabric.view().revision();
         // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
@@ -223,7 +223,7 @@ public final class NodeAdmission {
                         fabric.workers());
     }
 
-    private CompletionStage<JoinAnswer> rejectInvalid(CryptoException e, String remoteAddress) {
+    private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
         rejections.record("join", Reason.INVALID, remoteAddress);
         return CompletableFuture.failedFuture(
                 new RejectedException(new Rejection(Reason.INVALID, String.valueOf(e.getMessage()))));
@@ -240,7 +240,7 @@ public final class NodeAdmission {
     }
 
     /** @param minRevision the oldest acceptable netmap revision; may precede the view */
-    private JoinAnswer buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
+    private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())
                 .orElseThrow(() -> new RejectedException(new Rejection(
@@ -260,7 +260,7 @@ public final class NodeAdmission {
                         .map(ManagerServices::replication)
                         .toList()
                 : List.of();
-        return new JoinAnswer(
+        return new JoinResponse(
                 keyring.cluster(),
                 node,
                 certificate,

@@ -9,7 +9,7 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TenantHandler;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -47,7 +47,7 @@ public final class Tenant {
      * @throws IllegalArgumentException if the token has a tenant tag or is not for peers (managers and devices are
      *     visible to all nodes)
      */
-    public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, NewToken spec) {
+    public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         if (!spec.role().equals(Role.PEER.text())
                 || (spec.tags() != null
                         && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantHandler.TAG_PREFIX)))) {

@@ -13,7 +13,7 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -45,11 +45,11 @@ public final class TokenIssuer {
     /**
      * Issues a join token. The stage fails with {@link io.wgfabric.api.RejectedException} if the request is rejected.
      */
-    public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, NewToken spec) {
+    public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         TokenId id = DerivedIds.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
         try {
-            command = spec.command(id);
+            command = spec.toCommand(id);
         } catch (RejectedException e) {
             return CompletableFuture.failedStage(e);
         }

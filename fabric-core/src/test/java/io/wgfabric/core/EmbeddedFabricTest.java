@@ -36,10 +36,10 @@ import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -69,12 +69,12 @@ class EmbeddedFabricTest {
                 .issue(
                         APPLICATION,
                         new RequestId("token" + requests++),
-                        NewToken.of(Role.PEER, Duration.ofHours(1), uses))
+                        CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join();
     }
 
-    private JoinAnswer join(JoinRequest request) {
+    private JoinResponse join(JoinRequest request) {
         return fabric.admission()
                 .join(request, "192.0.2.1")
                 .toCompletableFuture()
@@ -105,7 +105,7 @@ class EmbeddedFabricTest {
 
     @Test
     void joinReturnsVerifiableNetmap() {
-        JoinAnswer response = join(request(token(1).text(), "a", "j1"));
+        JoinResponse response = join(request(token(1).text(), "a", "j1"));
         Netmap netmap = verifier().verify(Objects.requireNonNull(response.netmap()));
         assertEquals(
                 response.node().addresses(),
@@ -187,8 +187,8 @@ class EmbeddedFabricTest {
         InstantSource clock = () -> now[0];
         PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
-        JoinAnswer b = join(request(token(0).text(), "b", "j2"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse b = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
@@ -213,7 +213,7 @@ class EmbeddedFabricTest {
         InstantSource clock = () -> now[0];
         PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
@@ -230,8 +230,8 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         PresenceTracker presence = new PresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
-        JoinAnswer b = join(request(token(0).text(), "b", "j2"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse b = join(request(token(0).text(), "b", "j2"));
         presence.recordHeartbeat(b.node().id(), convergedAt(Revision.ZERO));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
@@ -262,8 +262,8 @@ class EmbeddedFabricTest {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         PresenceTracker presence = new PresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
-        JoinAnswer hostile = join(request(token(0).text(), "b", "j2"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
@@ -287,7 +287,7 @@ class EmbeddedFabricTest {
             PresenceTracker presence,
             LeaderController controller,
             Instant[] now,
-            JoinAnswer node,
+            JoinResponse node,
             Heartbeat heartbeat) {
         presence.recordHeartbeat(node.node().id(), heartbeat);
         controller.tick();
@@ -301,7 +301,7 @@ class EmbeddedFabricTest {
         InstantSource clock = () -> now[0];
         PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
         now[0] = now[0].plus(PresenceTracker.OFFLINE_AFTER);
@@ -315,7 +315,7 @@ class EmbeddedFabricTest {
         InstantSource clock = () -> now[0];
         PresenceTracker presence = new PresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
-        JoinAnswer a = join(request(token(0).text(), "a", "j1"));
+        JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
         now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
@@ -334,11 +334,11 @@ class EmbeddedFabricTest {
                 .issue(
                         APPLICATION,
                         new RequestId("ephemeral"),
-                        new NewToken("peer", null, 0, null, null, true, null, null, null))
+                        new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null))
                 .toCompletableFuture()
                 .join();
-        JoinAnswer online = join(request(token.text(), "stays", "j1"));
-        JoinAnswer offline = join(request(token.text(), "goes", "j2"));
+        JoinResponse online = join(request(token.text(), "stays", "j1"));
+        JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();
         now[0] = now[0].plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
         presence.recordHeartbeat(online.node().id(), convergedAt(Revision.ZERO));
@@ -354,7 +354,7 @@ class EmbeddedFabricTest {
         return ((ReplicatedFabric) fabric.fabric()).log();
     }
 
-    private KeyRotation.Phase phase(JoinAnswer node) {
+    private KeyRotation.Phase phase(JoinResponse node) {
         FabricView view = fabric.fabric().view();
         KeyRotation rotation = view.node(node.node().id()).orElseThrow().rotation();
         if (rotation == null) {
@@ -364,8 +364,8 @@ class EmbeddedFabricTest {
     }
 
     private void convergeAndTick(
-            PresenceTracker presence, LeaderController controller, Instant[] now, JoinAnswer... nodes) {
-        for (JoinAnswer node : nodes) {
+            PresenceTracker presence, LeaderController controller, Instant[] now, JoinResponse... nodes) {
+        for (JoinResponse node : nodes) {
             presence.recordHeartbeat(
                     node.node().id(), convergedAt(fabric.fabric().view().revision()));
         }
@@ -378,7 +378,7 @@ class EmbeddedFabricTest {
         return new Heartbeat(1, revision, revision, "test", "test", 0);
     }
 
-    private void publish(JoinAnswer node, InterfaceSlot slot) {
+    private void publish(JoinResponse node, InterfaceSlot slot) {
         submit(new InternalCommand.PublishKey(node.node().id(), slot, randomKey()));
     }
 

@@ -39,8 +39,8 @@ import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -89,7 +89,10 @@ class JoinCostTest {
     private final EmbeddedFabric fabric = EmbeddedFabric.open(
             countingLog(new InProcessLog()), POOLS, Bytes.of(Sealer.generateKey()), InstantSource.system());
     private final String token = fabric.tokens()
-            .issue(Actor.application("test"), new RequestId("token"), NewToken.of(Role.PEER, Duration.ofHours(1), 0))
+            .issue(
+                    Actor.application("test"),
+                    new RequestId("token"),
+                    CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), 0))
             .toCompletableFuture()
             .join()
             .text();

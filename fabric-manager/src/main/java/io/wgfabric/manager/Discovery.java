@@ -14,7 +14,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.http.Handler;
 import io.wgfabric.manager.http.Response;
 import io.wgfabric.manager.rest.Core;
@@ -200,7 +200,7 @@ final class Discovery {
 
     private static CompletionStage<Answer> issue(Question question, Core core) {
         return core.tokens()
-                .issue(ACTOR, new RequestId(question.nonce()), NewToken.of(Role.MGMT, TOKEN_LIFE, 1))
+                .issue(ACTOR, new RequestId(question.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_LIFE, 1))
                 .thenApply(issued -> new Answer(null, issued.text(), null));
     }
 

@@ -29,7 +29,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -71,7 +71,7 @@ class LibraryTest {
 
     private TokenIssuer.IssuedToken sell(String tenant) {
         return await(fabric.tenant(tenant)
-                .issue(SHOP, fresh(), NewToken.builder().unlimited().build()));
+                .issue(SHOP, fresh(), CreateTokenRequest.builder().unlimited().build()));
     }
 
     private Outcome submit(Command command) {
@@ -133,12 +133,15 @@ class LibraryTest {
 
     @Test
     void theTokenOfATenantIsForItsPeersAlone() {
-        for (NewToken.Builder wish :
-                List.of(NewToken.builder().role(Role.MGMT), NewToken.builder().tags("tenant:globex"))) {
+        for (CreateTokenRequest.Builder wish : List.of(
+                CreateTokenRequest.builder().role(Role.MGMT),
+                CreateTokenRequest.builder().tags("tenant:globex"))) {
             assertThrows(
                     IllegalArgumentException.class, () -> fabric.tenant("acme").issue(SHOP, fresh(), wish.build()));
         }
-        assertThrows(IllegalArgumentException.class, () -> NewToken.builder().uses(0));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> CreateTokenRequest.builder().uses(0));
     }
 
     @Test
@@ -212,7 +215,7 @@ class LibraryTest {
         };
         try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), watched)) {
             String token = await(other.tokens()
-                            .issue(SHOP, fresh(), NewToken.builder().build()))
+                            .issue(SHOP, fresh(), CreateTokenRequest.builder().build()))
                     .text();
             workers.clear();
             new TestPeer("box-1").join(other, token);

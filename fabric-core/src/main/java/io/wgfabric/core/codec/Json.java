@@ -8,7 +8,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Revision;
-import io.wgfabric.core.wire.WrittenNode;
+import io.wgfabric.core.wire.SerializedNode;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
@@ -77,13 +77,13 @@ public final class Json {
         module.addSerializer(Node.class, new ValueSerializer<Node>() {
             @Override
             public void serialize(Node value, JsonGenerator out, SerializationContext context) {
-                context.writeValue(out, WrittenNode.of(value));
+                context.writeValue(out, SerializedNode.of(value));
             }
         });
         module.addDeserializer(Node.class, new ValueDeserializer<Node>() {
             @Override
             public Node deserialize(JsonParser in, DeserializationContext context) {
-                return context.readValue(in, WrittenNode.class).toNode();
+                return context.readValue(in, SerializedNode.class).toNode();
             }
         });
         return module;

@@ -3,7 +3,7 @@ package io.wgfabric.core.codec;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.RecordCodec.StringFormat;
-import io.wgfabric.core.wire.WrittenNode;
+import io.wgfabric.core.wire.SerializedNode;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -101,7 +101,8 @@ abstract class TypeAdapter {
             return new ConvertingAdapter<>(Revision.class, Long.class, Revision::number, Revision::new);
         }
         if (type == Node.class) {
-            return new ConvertingAdapter<>(Node.class, WrittenNode.class, WrittenNode::of, WrittenNode::toNode);
+            return new ConvertingAdapter<>(
+                    Node.class, SerializedNode.class, SerializedNode::of, SerializedNode::toNode);
         }
         for (Class<?> supertype : type.getInterfaces()) {
             if (supertype != Comparable.class) {

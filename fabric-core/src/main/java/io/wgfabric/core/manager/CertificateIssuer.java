@@ -9,7 +9,7 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.wire.CertificateAnswer;
+import io.wgfabric.core.wire.CertificateResponse;
 import java.security.MessageDigest;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
@@ -36,7 +36,7 @@ public final class CertificateIssuer {
      * @param csr the DER-encoded PKCS #10 CSR
      * @throws RejectedException if the CSR is malformed or for a different key
      */
-    public CertificateAnswer renew(Node node, PublicKey currentKey, Bytes csr) {
+    public CertificateResponse renew(Node node, PublicKey currentKey, Bytes csr) {
         PublicKey subject;
         try {
             subject = CertificateAuthority.verifyCsr(csr);
@@ -46,7 +46,7 @@ public final class CertificateIssuer {
         if (!MessageDigest.isEqual(subject.getEncoded(), currentKey.getEncoded())) {
             throw invalid("a certificate is renewed for the key that it is for; a node with another key joins again");
         }
-        return new CertificateAnswer(
+        return new CertificateResponse(
                 Certificates.encode(issue(keyring, node, subject, clock)),
                 keyring.trustBundle().entries());
     }

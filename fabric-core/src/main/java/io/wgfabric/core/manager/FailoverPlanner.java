@@ -10,7 +10,7 @@ import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -72,21 +72,22 @@ public final class FailoverPlanner {
      *
      * @param hasLeader whether there is a leader; without one, routes could not follow a reconnected device
      */
-    public HeartbeatAnswer.@Nullable Duty monitoringFor(Node node, boolean hasLeader) {
+    public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()
                 .filter(subnet -> subnet.length() > 0 && routersOf(subnet).size() > 1)
                 .toList();
         if (!node.isActive() || (shared.isEmpty() && !node.isGateway())) {
             return null;
         }
-        return new HeartbeatAnswer.Duty(shared, hasLeader && node.isGateway() ? devicesToReconnect(node) : List.of());
+        return new HeartbeatResponse.MonitoringAssignment(
+                shared, hasLeader && node.isGateway() ? devicesToReconnect(node) : List.of());
     }
 
     /**
      * Returns the devices whose gateway has failed. A single gateway reconnects all of them, because two would compete
      * for the sessions.
      */
-    private List<HeartbeatAnswer.Call> devicesToReconnect(Node gateway) {
+    private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(Node gateway) {
         List<NodeId> live = liveGateways();
         if (live.indexOf(gateway.id()) != 0) {
             return List.of();
@@ -94,7 +95,7 @@ public final class FailoverPlanner {
         return view.nodes().stream()
                 .flatMap(node -> liveSession(node).stream())
                 .filter(session -> !live.contains(session.gateway()))
-                .map(session -> new HeartbeatAnswer.Call(
+                .map(session -> new HeartbeatResponse.DeviceEndpoint(
                         session.report().device(), session.report().endpoint()))
                 .toList();
     }
@@ -224,7 +225,7 @@ public final class FailoverPlanner {
                 && router.routing().activeRoutes().contains(subnet);
     }
 
-    private Optional<Heartbeat.Carrying> forwardingReport(Node node) {
+    private Optional<Heartbeat.ForwardingReport> forwardingReport(Node node) {
         return presence.last(node.id()).map(last -> last.heartbeat().carrying());
     }
 

@@ -438,7 +438,7 @@ public final class LeaderController {
 
     private boolean isConverged(NodeId id, StateVersion target) {
         boolean converged = presence.last(id)
-                .filter(last -> last.heartbeat().isSettledAt(target, this::isSkipped))
+                .filter(last -> last.heartbeat().isConvergedAt(target, this::isSkipped))
                 .isPresent();
         if (converged) {
             stragglers.remove(id);

@@ -18,10 +18,10 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.state.PresharedKeyHandler;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
-import io.wgfabric.core.wire.PresharedKeyAnswer.Given;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import io.wgfabric.core.wire.PresharedKeyResponse.IssuedKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -85,25 +85,25 @@ public final class PresharedKeyIssuer {
      *
      * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
      */
-    public PresharedKeyAnswer issue(NodeId self, PresharedKeyRequest request) {
+    public PresharedKeyResponse issue(NodeId self, PresharedKeyRequest request) {
         FabricView view = fabric.view();
         ClusterId cluster =
                 view.cluster().map(Cluster::id).orElseThrow(() -> new CryptoException("there is no cluster yet"));
         Map<Integer, byte[]> secrets = unsealSecrets(view, request);
-        List<Given> issued = new ArrayList<>();
-        for (Pair pair : request.pairs()) {
+        List<IssuedKey> issued = new ArrayList<>();
+        for (PeerPair pair : request.pairs()) {
             byte[] secret = secrets.get(pair.generation());
             boolean active = view.node(pair.node()).filter(Node::isActive).isPresent();
             if (secret != null && active && !pair.node().equals(self)) {
                 PeerKey own = new PeerKey(self, pair.own());
                 byte[] key =
                         PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.node(), pair.other()));
-                issued.add(new Given(pair, Bytes.of(key)));
+                issued.add(new IssuedKey(pair, Bytes.of(key)));
                 Arrays.fill(key, (byte) 0);
             }
         }
         secrets.values().forEach(secret -> Arrays.fill(secret, (byte) 0));
-        return new PresharedKeyAnswer(issued);
+        return new PresharedKeyResponse(issued);
     }
 
     private Map<Integer, byte[]> unsealSecrets(FabricView view, PresharedKeyRequest request) {
@@ -111,7 +111,7 @@ public final class PresharedKeyIssuer {
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
             Sealer sealer = new Sealer(sealingKeyBytes);
-            for (Pair pair : request.pairs()) {
+            for (PeerPair pair : request.pairs()) {
                 String name = PresharedKeyHandler.secretName(pair.generation());
                 view.sealedSecret(name)
                         .ifPresent(ciphertext -> secrets.computeIfAbsent(

@@ -225,7 +225,7 @@ public final class PresenceTracker {
 
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
         missingSince.remove(node);
-        Heartbeat.Carrying carrying = latest.heartbeat().carrying();
+        Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
         if (carrying != null) {
             carrying.devices()
                     .forEach(report -> deviceSessions.merge(

@@ -4,9 +4,9 @@ import io.wgfabric.api.Bytes;
 import java.util.Objects;
 
 /**
- * {@code POST /v1/nodes/ID/certificate}: a node asks for the certificate that follows the one it shows.
+ * The body of {@code POST /v1/nodes/ID/certificate}, which renews a node's certificate.
  *
- * @param certificateRequest PKCS #10 in DER, for the key of the certificate that is shown
+ * @param certificateRequest a DER-encoded PKCS #10 CSR for the key of the current certificate
  */
 public record CertificateRequest(Bytes certificateRequest) {
     public CertificateRequest {

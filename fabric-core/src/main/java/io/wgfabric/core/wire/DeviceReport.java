@@ -6,12 +6,12 @@ import io.wgfabric.api.NodeId;
 import java.util.Objects;
 
 /**
- * The state of a gateway's tunnel with a device.
+ * A gateway's report on its tunnel to one device.
  *
- * @param endpoint the address from which the device's last packet came
- * @param handshakeMillis the age of their newest handshake, at most ten years
- * @param receivedBytes the bytes that this gateway has received from it
- * @param sentBytes the bytes that this gateway has sent to it
+ * @param endpoint the source address of the device's last packet
+ * @param handshakeMillis the age of the latest handshake, capped at ten years
+ * @param receivedBytes the bytes that the gateway has received from the device
+ * @param sentBytes the bytes that the gateway has sent to the device
  */
 public record DeviceReport(NodeId device, Endpoint endpoint, long handshakeMillis, long receivedBytes, long sentBytes) {
     public DeviceReport {

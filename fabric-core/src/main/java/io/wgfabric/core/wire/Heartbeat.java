@@ -12,25 +12,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code POST /v1/heartbeat}: a node says that it is there.
+ * A node's periodic liveness and status report, the body of {@code POST /v1/heartbeat}.
  *
- * @param epoch the epoch of the configuration that it has; the two revisions are of that epoch
- * @param applied the newest configuration that it has applied
- * @param settled the newest configuration at which every pair of it was on the plane where it belongs
+ * @param epoch the epoch of the node's netmap, to which both revisions belong
+ * @param applied the latest netmap revision that the node has applied
+ * @param settled the latest revision at which every tunnel was on the correct interface slot
  * @param version the agent's version
- * @param backend the kind of WireGuard that it runs on, and its version where that is known
- * @param peers how many peers had a handshake within the last three minutes
- * @param traffic null from a node that has no pairs
- * @param authority the generation of the authority that its certificate is from; null if it does not say
- * @param digest the digest of the configuration that it has applied, which says the same to everybody who has that;
- *     null if it does not say
- * @param refused how many configurations it has refused since its agent started; null if it does not say
- * @param awaits the nodes with which it waits for a handshake, where nothing else keeps it from being settled at what
- *     it has applied; null or empty if something else does, or if they are more than {@link #MAX_AWAITED}
- * @param pairs some of the node's pairs: those that have changed, and all in their turn; null from a node that
- *     says nothing of single pairs
- * @param open the reason why the node lets in more than the access policy says; null if it does not
- * @param carrying null from a node that no manager has asked for it, see {@link HeartbeatAnswer.Duty}
+ * @param backend the WireGuard implementation, and its version if known
+ * @param peers the number of peers with a handshake in the last three minutes
+ * @param traffic null if the node has no tunnels
+ * @param authority the generation of the CA that issued the node's certificate; null if not reported
+ * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if not reported
+ * @param refused the number of netmaps rejected since the agent started; null if not reported
+ * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
+ *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
+ * @param pairs reports on tunnels that changed, plus a round-robin sample of all; null if not reported
+ * @param open why the node allows more traffic than the access policy does; null if it enforces the policy
+ * @param carrying null unless a manager requested it with {@link HeartbeatResponse.MonitoringAssignment}
  */
 public record Heartbeat(
         long epoch,
@@ -39,54 +37,51 @@ public record Heartbeat(
         String version,
         String backend,
         int peers,
-        @Nullable Traffic traffic,
+        @Nullable TrafficStats traffic,
         @Nullable Integer authority,
         @Nullable Bytes digest,
         @Nullable Long refused,
         @Nullable List<NodeId> awaits,
         @Nullable List<PairReport> pairs,
         @Nullable String open,
-        @Nullable Carrying carrying) {
+        @Nullable ForwardingReport carrying) {
     /**
-     * The header that names the program from which a node's requests come, with a number of its own choice: so a
-     * manager notices a copied machine.
+     * The HTTP header that identifies an agent process by a self-chosen number, so that managers can detect cloned
+     * hosts.
      */
     public static final String PROGRAM_HEADER = "Fabric-Program";
 
-    /** The {@link #backend} of a node that takes no part in the mesh: its keys are on no interface. */
+    /** The {@link #backend} of a node that runs without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /** The greatest length of {@link #awaits}, so that a heartbeat stays small whatever has happened to a mesh. */
+    /** The maximum size of {@link #awaits}, which keeps heartbeats small during an outage. */
     public static final int MAX_AWAITED = 64;
 
-    /**
-     * The greatest length of {@link #pairs}, so that a heartbeat stays small.
-     */
+    /** The maximum size of {@link #pairs}, which keeps heartbeats small. */
     public static final int MAX_PAIRS = 32;
 
     private static final int MAX_LENGTH = 64;
 
-    /** The greatest length of {@link #open}, in characters. */
-    public static final int MAX_REASON = 256;
+    /** The maximum length of {@link #open}, in characters. */
+    public static final int MAX_REASON_LENGTH = 256;
 
-    /** The length of a digest, which is SHA-256. */
+    /** The length of a SHA-256 digest. */
     private static final int DIGEST_BYTES = 32;
 
     /**
-     * The traffic through a node's interfaces, of all of its pairs together.
+     * Traffic statistics aggregated over all of a node's tunnels.
      *
-     * @param newestHandshakeSeconds how long ago the newest handshake of all pairs was; null if there was none
-     * @param oldestHandshakeSeconds how long ago the last handshake was of the pair for which that is the longest,
-     *     among those with a session that is alive; null if there is none
-     * @param receivedBytes the bytes received since the entries of the pairs exist
-     * @param sentBytes the bytes sent since the entries of the pairs exist
+     * @param newestHandshakeSeconds the age of the most recent handshake; null if there was none
+     * @param oldestHandshakeSeconds the greatest handshake age among live sessions; null if there are none
+     * @param receivedBytes the bytes received since the WireGuard peer entries were created
+     * @param sentBytes the bytes sent since the WireGuard peer entries were created
      */
-    public record Traffic(
+    public record TrafficStats(
             @Nullable Long newestHandshakeSeconds,
             @Nullable Long oldestHandshakeSeconds,
             long receivedBytes,
             long sentBytes) {
-        public Traffic {
+        public TrafficStats {
             if (isNegative(newestHandshakeSeconds)
                     || isNegative(oldestHandshakeSeconds)
                     || receivedBytes < 0
@@ -101,15 +96,16 @@ public record Heartbeat(
     }
 
     /**
-     * The report of a gateway, or of a router that has a standby.
+     * The forwarding status of a gateway, or of a subnet router that has a standby.
      *
-     * @param unreachable those of its networks to which it has no working line
-     * @param devices at most {@link #MAX_DEVICES}: first those with a new handshake, then the others in turn
+     * @param unreachable the node's subnets whose link is down
+     * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
+     *     round-robin
      */
-    public record Carrying(List<Prefix> unreachable, List<DeviceReport> devices) {
+    public record ForwardingReport(List<Prefix> unreachable, List<DeviceReport> devices) {
         public static final int MAX_DEVICES = 64;
 
-        public Carrying {
+        public ForwardingReport {
             unreachable = List.copyOf(unreachable);
             devices = List.copyOf(devices);
             if (unreachable.size() > Limits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
@@ -134,19 +130,19 @@ public record Heartbeat(
         if (pairs != null && pairs.size() > MAX_PAIRS) {
             throw new IllegalArgumentException("a heartbeat tells of at most " + MAX_PAIRS + " pairs");
         }
-        if (open != null && open.length() > MAX_REASON) {
-            throw new IllegalArgumentException("a reason has at most " + MAX_REASON + " characters");
+        if (open != null && open.length() > MAX_REASON_LENGTH) {
+            throw new IllegalArgumentException("a reason has at most " + MAX_REASON_LENGTH + " characters");
         }
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);
     }
 
-    /** Makes the heartbeat of a node that says nothing of its pairs, nor of where its certificate is from. */
+    /** Creates a heartbeat without traffic statistics, pair reports or a CA generation. */
     public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {
         this(epoch, applied, settled, version, backend, peers, null, null);
     }
 
-    /** Makes the heartbeat of a node that says nothing of the configuration that it has. */
+    /** Creates a heartbeat without a netmap digest. */
     public Heartbeat(
             long epoch,
             Revision applied,
@@ -154,12 +150,12 @@ public record Heartbeat(
             String version,
             String backend,
             int peers,
-            @Nullable Traffic traffic,
+            @Nullable TrafficStats traffic,
             @Nullable Integer authority) {
         this(epoch, applied, settled, version, backend, peers, traffic, authority, null, null, null, null);
     }
 
-    /** Makes the heartbeat of a node that keeps to the access policy. */
+    /** Creates the heartbeat of a node that enforces the access policy. */
     public Heartbeat(
             long epoch,
             Revision applied,
@@ -167,7 +163,7 @@ public record Heartbeat(
             String version,
             String backend,
             int peers,
-            @Nullable Traffic traffic,
+            @Nullable TrafficStats traffic,
             @Nullable Integer authority,
             @Nullable Bytes digest,
             @Nullable Long refused,
@@ -178,7 +174,7 @@ public record Heartbeat(
                 null, null);
     }
 
-    /** Returns this heartbeat without a word of single pairs. */
+    /** Returns a copy without pair reports. */
     public Heartbeat withoutPairs() {
         return pairs == null
                 ? this
@@ -187,25 +183,25 @@ public record Heartbeat(
                         null, open, carrying);
     }
 
-    /** Whether every pair is where this state and all before it want it. */
-    public boolean isSettledAt(StateVersion edition) {
-        return !new StateVersion(epoch, settled).isBefore(edition);
+    /** Returns whether all of the node's tunnels have converged on the given state version or a later one. */
+    public boolean isConvergedAt(StateVersion target) {
+        return !new StateVersion(epoch, settled).isBefore(target);
     }
 
     /**
-     * Whether every pair is where this state and all before it want it, but for pairs with nodes that are away: those
-     * catch up later.
+     * Returns whether the node has converged on the given state version, ignoring tunnels to offline nodes, which catch
+     * up later.
      */
-    public boolean isSettledAt(StateVersion edition, Predicate<NodeId> away) {
-        boolean forThosePresent = awaits != null
+    public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
+        boolean convergedWithOnline = awaits != null
                 && !awaits.isEmpty()
-                && awaits.stream().allMatch(away)
-                && !new StateVersion(epoch, applied).isBefore(edition);
-        return forThosePresent || isSettledAt(edition);
+                && awaits.stream().allMatch(isOffline)
+                && !new StateVersion(epoch, applied).isBefore(target);
+        return convergedWithOnline || isConvergedAt(target);
     }
 
-    /** Returns this heartbeat as it counts from a node that was not asked what it carries. */
-    public Heartbeat withoutCarrying() {
+    /** Returns a copy without the forwarding report, for a node from which none was requested. */
+    public Heartbeat withoutForwardingReport() {
         return new Heartbeat(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
                 open, null);

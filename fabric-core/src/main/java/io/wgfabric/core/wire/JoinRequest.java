@@ -11,12 +11,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code POST /v1/join}: everything that admits a node, in one request. Asked again under the same request id with the
- * same keys, the TLS key among them, it gets the same answer and takes no second use.
+ * The body of {@code POST /v1/join}, which admits a node in a single request. A retry with the same request ID and
+ * keys, including the TLS key, returns the same result without consuming another token use.
  *
- * @param token the join token, as the operator handed it out
- * @param certificateRequest PKCS #10 in DER for the node's TLS key
- * @param services the addresses at which a joining manager is reached; null for a peer
+ * @param token the join token
+ * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
+ * @param services the service addresses of a joining manager; null for a peer
  */
 public record JoinRequest(
         RequestId request,

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a list.
+ * One page of a paginated list response.
  *
- * @param next the value of {@code ?after=} that gets the rest; null at the end
- * @param revision the revision of the state that it shows
- * @param stale true if no leader could confirm that nothing newer was decided; absent otherwise
+ * @param next the {@code ?after=} value for the next page; null on the last page
+ * @param revision the state revision that was read
+ * @param stale true if no leader confirmed that the read is current; otherwise absent
  */
 public record Page<T>(
         List<T> items,

@@ -5,13 +5,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The report of a node on one of its pairs. Its text is short since there are many of them: {@code NODE SECONDS} of a
- * direct one, {@code NODE -} of one that has not shaken hands yet, {@code NODE via NODE} of a relayed one.
+ * A node's report on its tunnel to one peer. The text form is compact because there are many: {@code NODE SECONDS} for
+ * a direct path, {@code NODE -} before the first handshake, and {@code NODE via NODE} for a relayed path.
  *
- * @param other the other end
- * @param handshakeSeconds how long ago the newest handshake of the two was; null if there was none, or if they are
- *     relayed
- * @param via the node that forwards between the two; null if they are direct
+ * @param other the peer
+ * @param handshakeSeconds the age of the latest handshake; null if there was none or the path is relayed
+ * @param via the relay; null for a direct path
  */
 public record PairReport(
         NodeId other,
@@ -20,10 +19,10 @@ public record PairReport(
     private static final String NEVER = "-";
     private static final String VIA = "via";
 
-    /** The longest time that can be said: some thirty years. */
+    /** The maximum handshake age, about 30 years. */
     private static final long MAX_SECONDS = 1_000_000_000L;
 
-    private static final String FORM = "a pair's report looks like 'n-0123456789abc 12', '… -' or '… via n-…'";
+    private static final String FORMAT_ERROR = "a pair's report looks like 'n-0123456789abc 12', '… -' or '… via n-…'";
 
     public PairReport {
         Objects.requireNonNull(other);
@@ -35,7 +34,7 @@ public record PairReport(
         }
     }
 
-    /** @param handshakeSeconds null if there was none; a time that is longer than can be said becomes the longest */
+    /** @param handshakeSeconds the handshake age, capped at the maximum; null if there was no handshake */
     public static PairReport direct(NodeId other, @Nullable Long handshakeSeconds) {
         return new PairReport(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
     }
@@ -44,22 +43,22 @@ public record PairReport(
         return new PairReport(other, null, via);
     }
 
-    /** @throws IllegalArgumentException if it does not have the form of a report */
+    /** @throws IllegalArgumentException if the text is not a valid pair report */
     public static PairReport parse(String text) {
-        String[] words = text.split(" ", -1);
-        if (words.length == 3 && words[1].equals(VIA)) {
-            return relayed(new NodeId(words[0]), new NodeId(words[2]));
+        String[] fields = text.split(" ", -1);
+        if (fields.length == 3 && fields[1].equals(VIA)) {
+            return relayed(new NodeId(fields[0]), new NodeId(fields[2]));
         }
-        if (words.length != 2) {
-            throw new IllegalArgumentException(FORM);
+        if (fields.length != 2) {
+            throw new IllegalArgumentException(FORMAT_ERROR);
         }
-        return new PairReport(new NodeId(words[0]), words[1].equals(NEVER) ? null : seconds(words[1]), null);
+        return new PairReport(new NodeId(fields[0]), fields[1].equals(NEVER) ? null : seconds(fields[1]), null);
     }
 
     private static long seconds(String text) {
         boolean digits = !text.isEmpty() && text.length() <= 10 && text.chars().allMatch(c -> c >= '0' && c <= '9');
         if (!digits || (text.length() > 1 && text.startsWith("0"))) {
-            throw new IllegalArgumentException(FORM);
+            throw new IllegalArgumentException(FORMAT_ERROR);
         }
         return Long.parseLong(text);
     }

@@ -7,22 +7,22 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A node asks for the pre-shared keys of pairs with itself.
+ * A node's request for the PSKs of its tunnels.
  *
- * @param pairs the pairs, at most {@link Limits#MAX_PSKS_PER_REQUEST}
+ * @param pairs at most {@link Limits#MAX_PSKS_PER_REQUEST} pairs
  */
-public record PresharedKeyRequest(List<Pair> pairs) {
+public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**
-     * A pair on one plane.
+     * Identifies the tunnel between two nodes on one interface slot.
      *
-     * @param generation see {@link io.wgfabric.api.PresharedKeyState}; from 1
-     * @param own the public key of the node that asks
-     * @param node the other end
-     * @param other its public key
+     * @param generation the PSK generation, starting at 1; see {@link io.wgfabric.api.PresharedKeyState}
+     * @param own the requesting node's public key
+     * @param node the peer
+     * @param other the peer's public key
      */
-    public record Pair(int generation, PublicKey own, NodeId node, PublicKey other) {
-        public Pair {
+    public record PeerPair(int generation, PublicKey own, NodeId node, PublicKey other) {
+        public PeerPair {
             Objects.requireNonNull(own);
             Objects.requireNonNull(node);
             Objects.requireNonNull(other);

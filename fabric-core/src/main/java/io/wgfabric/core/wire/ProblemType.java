@@ -3,29 +3,29 @@ package io.wgfabric.core.wire;
 import java.util.Locale;
 
 /**
- * The reasons why a manager answers with a problem (RFC 9457), beside those for which the state refuses ({@link
- * io.wgfabric.api.Rejection.Reason}). Clients decide by the {@link #slug}, so it never changes.
+ * The problem types (RFC 9457) of REST API errors, other than state machine rejections
+ * ({@link io.wgfabric.api.Rejection.Reason}). Clients match on the {@link #slug}, so it must never change.
  */
 public enum ProblemType {
     NODE_REMOVED,
-    /** The node waits for an operator's approval. */
+    /** The node awaits an operator's approval. */
     NODE_PENDING,
     NODE_QUARANTINED,
-    /** Two machines say that they are this node. */
+    /** Two hosts claim the same node identity. */
     NODE_IN_TWO_PLACES,
     CERTIFICATE_EXPIRED,
     UNAUTHENTICATED,
-    /** A browser's session was used by a page of somebody else. */
+    /** A browser session was used in a cross-site request. */
     CROSS_SITE,
-    /** The identity provider gave no answer that can be used. */
+    /** The identity provider did not return a usable response. */
     PROVIDER_FAILED,
     RATE_LIMITED,
     OVERLOADED,
     UNAVAILABLE,
     NO_MAJORITY,
-    /** The request may have taken effect: it may be sent again under the same request id. */
+    /** The request may have taken effect; retry it with the same request ID. */
     OUTCOME_UNKNOWN,
-    /** The managers that are left would be no majority. */
+    /** The remaining managers would not have a quorum. */
     QUORUM_AT_RISK,
     NOT_FOUND,
     METHOD_NOT_ALLOWED,
@@ -37,7 +37,7 @@ public enum ProblemType {
 
     private final String slug = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-    /** Returns the last part of the problem's type, such as {@code node-removed}. */
+    /** Returns the last segment of the problem type, such as {@code node-removed}. */
     public String slug() {
         return slug;
     }

@@ -1,4 +1,4 @@
-/** The messages that managers, nodes and commands send each other in JSON. */
+/** The JSON messages exchanged by managers, agents and the CLI. */
 @NullMarked
 package io.wgfabric.core.wire;
 

@@ -15,15 +15,15 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.state.GoldenStates;
-import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.CertificateResponse;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.core.wire.PairReport;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +45,8 @@ class RecordCodecTest {
         values.addAll(GoldenValues.netmaps().values());
         values.addAll(GoldenValues.deltas().values());
         GoldenStates.all().values().forEach(state -> values.addAll(state.nodes().values()));
-        PresharedKeyRequest.Pair pair =
-                new PresharedKeyRequest.Pair(1, GoldenValues.key(1), GoldenValues.NODE, GoldenValues.key(2));
+        PresharedKeyRequest.PeerPair pair =
+                new PresharedKeyRequest.PeerPair(1, GoldenValues.key(1), GoldenValues.NODE, GoldenValues.key(2));
         values.add(new JoinRequest(
                 new RequestId("r-1"),
                 "a \"token\" \\ of ä, \u0001 and \n",
@@ -63,18 +63,19 @@ class RecordCodecTest {
                 "0.1.0",
                 "kernel",
                 3,
-                new Heartbeat.Traffic(4L, null, 5, Long.MAX_VALUE),
+                new Heartbeat.TrafficStats(4L, null, 5, Long.MAX_VALUE),
                 1,
                 GoldenValues.bytes(32, 4),
                 0L,
                 List.of(GoldenValues.NODE),
                 List.of(new PairReport(GoldenValues.NODE, 12L, null))));
-        values.add(new HeartbeatAnswer(Endpoint.parse("[2001:db8::1]:51820"), null, true));
-        values.add(new HeartbeatAnswer(null, new HeartbeatAnswer.Duty(List.of(), List.of()), null));
+        values.add(new HeartbeatResponse(Endpoint.parse("[2001:db8::1]:51820"), null, true));
+        values.add(new HeartbeatResponse(null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenValues.bytes(5, 5)));
-        values.add(new CertificateAnswer(GoldenValues.bytes(5, 6), List.of(CA)));
+        values.add(new CertificateResponse(GoldenValues.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
-        values.add(new PresharedKeyAnswer(List.of(new PresharedKeyAnswer.Given(pair, GoldenValues.bytes(32, 7)))));
+        values.add(
+                new PresharedKeyResponse(List.of(new PresharedKeyResponse.IssuedKey(pair, GoldenValues.bytes(32, 7)))));
         values.add(new StateVersion(2, new Revision(3)));
         return values.stream();
     }
@@ -99,7 +100,7 @@ class RecordCodecTest {
 
     @Test
     void supportsJoinResponse() {
-        assertNotNull(TypeAdapter.of(JoinAnswer.class));
+        assertNotNull(TypeAdapter.of(JoinResponse.class));
     }
 
     @ParameterizedTest
@@ -167,7 +168,7 @@ class RecordCodecTest {
         byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
         assertEquals(
                 Endpoint.parse("192.0.2.1:7"),
-                RecordCodec.readResponse(newer, HeartbeatAnswer.class).seen());
-        assertThrows(JacksonException.class, () -> RecordCodec.read(newer, HeartbeatAnswer.class));
+                RecordCodec.readResponse(newer, HeartbeatResponse.class).seen());
+        assertThrows(JacksonException.class, () -> RecordCodec.read(newer, HeartbeatResponse.class));
     }
 }

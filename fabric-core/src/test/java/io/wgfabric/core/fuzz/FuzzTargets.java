@@ -55,8 +55,8 @@ import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.TestStates;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.core.wire.PairReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -264,7 +264,7 @@ final class FuzzTargets {
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("fd00::1")), 51820, 51821),
                 null,
                 corpus.request());
-        JoinAnswer response = new JoinAnswer(
+        JoinResponse response = new JoinResponse(
                 FuzzCorpus.CLUSTER,
                 state.find(NodeId.of(3)).orElseThrow(),
                 corpus.certificate(),
@@ -280,7 +280,7 @@ final class FuzzTargets {
                 "1.0",
                 "kernel",
                 3,
-                new Heartbeat.Traffic(1L, 2L, 3, 4),
+                new Heartbeat.TrafficStats(1L, 2L, 3, 4),
                 2,
                 Bytes.of(new byte[32]),
                 1L,
@@ -302,7 +302,7 @@ final class FuzzTargets {
         DigestedNetmap before =
                 DigestedNetmap.of(Netmap.of(OfflineReplica.viewOf(state)).orElseThrow());
         for (Class<?> type :
-                List.of(JoinRequest.class, JoinAnswer.class, Heartbeat.class, Netmap.class, NetmapDelta.class)) {
+                List.of(JoinRequest.class, JoinResponse.class, Heartbeat.class, Netmap.class, NetmapDelta.class)) {
             try {
                 Object value = Json.mapper().readValue(input, type);
                 accepted |= value != null;

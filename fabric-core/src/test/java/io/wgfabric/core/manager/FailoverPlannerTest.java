@@ -26,7 +26,7 @@ import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -106,7 +106,7 @@ class FailoverPlannerTest {
         for (int second = 0; second < seconds; second++) {
             now = now.plusSeconds(1);
             for (NodeId node : online) {
-                Heartbeat.Carrying report = new Heartbeat.Carrying(
+                Heartbeat.ForwardingReport report = new Heartbeat.ForwardingReport(
                         linkDown.contains(node) ? List.of(SITE) : List.of(),
                         Stream.ofNullable(handshakes.get(node))
                                 .map(at -> new DeviceReport(
@@ -151,7 +151,7 @@ class FailoverPlannerTest {
         return fabric.view().node(id).orElseThrow();
     }
 
-    private List<HeartbeatAnswer.Call> devicesToReconnect(boolean hasLeader) {
+    private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(boolean hasLeader) {
         return Objects.requireNonNull(
                         new FailoverPlanner(fabric.view(), presence).monitoringFor(node(SECOND), hasLeader))
                 .calls();
@@ -200,7 +200,7 @@ class FailoverPlannerTest {
     void deviceMovesToNewGatewayOnlyAfterHandshake() {
         assertEquals(List.of(), devicesToReconnect(true));
         advance(6, SECOND);
-        assertEquals(List.of(new HeartbeatAnswer.Call(PHONE, PHONE_ENDPOINT)), devicesToReconnect(true));
+        assertEquals(List.of(new HeartbeatResponse.DeviceEndpoint(PHONE, PHONE_ENDPOINT)), devicesToReconnect(true));
         assertEquals(List.of(), devicesToReconnect(false));
         assertEquals(FIRST, node(PHONE).routing().gateway());
 

@@ -20,7 +20,7 @@ class PairReportTest {
                 "n-0000000000002 -",
                 "n-0000000000002 via n-0000000000003"
             })
-    void whatIsReadIsWrittenInTheSameWords(String text) {
+    void roundTripsTextForm(String text) {
         assertEquals(text, PairReport.parse(text).toString());
     }
 
@@ -43,12 +43,12 @@ class PairReportTest {
                 "n-0000000000002 via n-0000000000003 4",
                 "p1 12"
             })
-    void otherWordsAreRefused(String text) {
+    void rejectsMalformedText(String text) {
         assertThrows(IllegalArgumentException.class, () -> PairReport.parse(text));
     }
 
     @Test
-    void relayedPairHasNoHandshakeOfItsOwn() {
+    void handshakeAgeIsCappedAndOnlyForDirectPaths() {
         assertThrows(IllegalArgumentException.class, () -> new PairReport(TWO, 1L, NodeId.of(3)));
         assertEquals(1_000_000_000L, PairReport.direct(TWO, Long.MAX_VALUE).handshakeSeconds());
     }

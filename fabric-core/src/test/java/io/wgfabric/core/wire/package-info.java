@@ -1,4 +1,4 @@
-/** Tests of what managers and nodes say to each other. */
+/** Tests for the messages exchanged by managers and nodes. */
 @NullMarked
 package io.wgfabric.core.wire;
 

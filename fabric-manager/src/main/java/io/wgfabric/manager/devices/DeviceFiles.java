@@ -6,7 +6,7 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Devices.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;

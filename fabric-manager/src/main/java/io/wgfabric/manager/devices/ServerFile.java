@@ -6,7 +6,7 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
-import io.wgfabric.core.wire.Devices.ImportedPeer;
+import io.wgfabric.core.wire.DeviceMessages.ImportedPeer;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -7,9 +7,9 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.PoolUsage;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.AddressRow;
-import io.wgfabric.core.wire.Bodies.NewPool;
-import io.wgfabric.core.wire.Bodies.NewReservation;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
+import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
 import java.util.List;
 import java.util.Locale;
@@ -50,17 +50,19 @@ final class AddressRoutes {
         answers.laterRead(exchange, answers.newest(), read -> page(read, after, limit));
     }
 
-    private static Page<AddressRow> page(Answers.Read read, @Nullable Address after, int limit) {
+    private static Page<AddressInfo> page(Answers.Read read, @Nullable Address after, int limit) {
         FabricView view = read.view();
         List<AddressStatus> found = view.addresses(after, limit + 1);
-        List<AddressRow> rows =
-                found.stream().limit(limit).map(use -> AddressRow.of(use, view)).toList();
+        List<AddressInfo> rows = found.stream()
+                .limit(limit)
+                .map(use -> AddressInfo.of(use, view))
+                .toList();
         String next = found.size() > limit ? found.get(limit - 1).address().toString() : null;
         return new Page<>(rows, next, view.revision(), read.staleMark());
     }
 
     void addPool(Exchange exchange) {
-        Prefix pool = Answers.body(exchange, NewPool.class).pool();
+        Prefix pool = Answers.body(exchange, AddPoolRequest.class).pool();
         if (pool == null) {
             throw Answers.invalid("field 'pool' is a prefix such as 10.81.0.0/16");
         }
@@ -75,7 +77,7 @@ final class AddressRoutes {
     }
 
     void reserve(Exchange exchange) {
-        NewReservation body = Answers.body(exchange, NewReservation.class);
+        ReserveAddressRequest body = Answers.body(exchange, ReserveAddressRequest.class);
         Address address = body.address();
         NodeName name = body.name();
         if (address == null || name == null) {
@@ -100,8 +102,8 @@ final class AddressRoutes {
                 });
     }
 
-    private static AddressRow row(FabricView view, Address address) {
-        return view.address(address).map(use -> AddressRow.of(use, view)).orElseThrow(AddressRoutes::goneSince);
+    private static AddressInfo row(FabricView view, Address address) {
+        return view.address(address).map(use -> AddressInfo.of(use, view)).orElseThrow(AddressRoutes::goneSince);
     }
 
     /** Returns the error for an accepted command without an effect. It never occurs, since pools are never removed. */

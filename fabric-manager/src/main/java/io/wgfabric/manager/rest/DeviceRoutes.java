@@ -7,12 +7,12 @@ import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.wire.Devices.DeviceAdded;
-import io.wgfabric.core.wire.Devices.DeviceConfig;
-import io.wgfabric.core.wire.Devices.DeviceImport;
-import io.wgfabric.core.wire.Devices.DeviceJoin;
-import io.wgfabric.core.wire.Devices.NewDevice;
-import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceFiles;
 import io.wgfabric.manager.devices.Qr;
 import java.security.SecureRandom;
@@ -30,7 +30,7 @@ final class DeviceRoutes {
     }
 
     void add(Exchange exchange) {
-        NewDevice wish = Answers.body(exchange, NewDevice.class);
+        AddDeviceRequest wish = Answers.body(exchange, AddDeviceRequest.class);
         answer(
                 exchange,
                 wish,
@@ -38,7 +38,7 @@ final class DeviceRoutes {
     }
 
     void join(Exchange exchange) {
-        DeviceJoin join = Answers.body(exchange, DeviceJoin.class);
+        DeviceJoinRequest join = Answers.body(exchange, DeviceJoinRequest.class);
         answer(
                 exchange,
                 join.device(),
@@ -50,14 +50,15 @@ final class DeviceRoutes {
                                 exchange.caller().from()));
     }
 
-    private void answer(Exchange exchange, NewDevice wish, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
+    private void answer(
+            Exchange exchange, AddDeviceRequest wish, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
         PublicKey given = wish.publicKey();
         PrivateKey made = PrivateKey.generate(new SecureRandom());
         exchange.header("Cache-Control", "no-store");
         answers.later(exchange, admit.apply(given == null ? made.publicKey() : given), 201, config -> {
             String file = new DeviceFiles(config, given == null ? made : null).conf();
             made.wipe();
-            return new DeviceAdded(
+            return new AddDeviceResponse(
                     config,
                     DeviceFiles.tunnelName(config.name()) + ".conf",
                     file,
@@ -71,7 +72,7 @@ final class DeviceRoutes {
     }
 
     void importServer(Exchange exchange) {
-        DeviceImport server = Answers.body(exchange, DeviceImport.class);
+        DeviceImportRequest server = Answers.body(exchange, DeviceImportRequest.class);
         answers.later(
                 exchange,
                 core.devices().importServer(exchange.caller().actor(), Answers.requestId(exchange), server),
@@ -84,7 +85,7 @@ final class DeviceRoutes {
     }
 
     void setGateways(Exchange exchange) {
-        NewGateways wish = Answers.body(exchange, NewGateways.class);
+        SetGatewaysRequest wish = Answers.body(exchange, SetGatewaysRequest.class);
         answers.later(
                 exchange,
                 core.devices().setGateways(exchange.caller().actor(), Answers.requestId(exchange), wish),

@@ -8,10 +8,10 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
-import io.wgfabric.core.wire.Bodies.NewDomain;
-import io.wgfabric.core.wire.Bodies.NewRecord;
-import io.wgfabric.core.wire.Replies.DnsAnswer;
-import io.wgfabric.core.wire.Replies.NameRow;
+import io.wgfabric.core.wire.ApiRequests.AddDnsRecordRequest;
+import io.wgfabric.core.wire.ApiRequests.SetDomainRequest;
+import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.core.wire.ApiResponses.DnsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,24 +31,24 @@ final class DnsRoutes {
         answers.laterRead(exchange, answers.newest(), read -> answer(read.view(), read.staleMark()));
     }
 
-    private static DnsAnswer answer(FabricView view, @Nullable Boolean stale) {
+    private static DnsResponse answer(FabricView view, @Nullable Boolean stale) {
         DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
-        List<NameRow> names = new ArrayList<>();
+        List<DnsNameInfo> names = new ArrayList<>();
         view.nodes().stream()
                 .filter(Node::isActive)
                 .forEach(node -> node.addresses().stream()
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
         dns.records().forEach(record -> names.add(row(record, false)));
-        return new DnsAnswer(dns.domain(), names, dns.upstreams(), stale);
+        return new DnsResponse(dns.domain(), names, dns.upstreams(), stale);
     }
 
-    private static NameRow row(DnsRecord record, boolean node) {
-        return new NameRow(record.name(), record.type(), record.target(), node);
+    private static DnsNameInfo row(DnsRecord record, boolean node) {
+        return new DnsNameInfo(record.name(), record.type(), record.target(), node);
     }
 
     void add(Exchange exchange) {
-        NewRecord body = Answers.body(exchange, NewRecord.class);
+        AddDnsRecordRequest body = Answers.body(exchange, AddDnsRecordRequest.class);
         DnsRecord record;
         try {
             record = new DnsRecord(body.name(), body.target());
@@ -71,7 +71,8 @@ final class DnsRoutes {
     void setDomain(Exchange exchange) {
         change(
                 exchange,
-                new Command.ChangeDns(Answers.body(exchange, NewDomain.class).domain(), List.of(), List.of()));
+                new Command.ChangeDns(
+                        Answers.body(exchange, SetDomainRequest.class).domain(), List.of(), List.of()));
     }
 
     void setUpstream(Exchange exchange) {

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.util.concurrent.CompletionStage;
 
 /** The route by which a node joins. */
@@ -32,7 +32,7 @@ final class JoinRoute {
         }
         long began = System.nanoTime();
         exchange.header("Cache-Control", "no-store");
-        CompletionStage<JoinAnswer> joined = core.admission().join(request, caller.from());
+        CompletionStage<JoinResponse> joined = core.admission().join(request, caller.from());
         answers.later(
                 exchange,
                 joined.whenComplete((answer, failure) -> {

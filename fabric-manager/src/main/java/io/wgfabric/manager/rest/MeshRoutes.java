@@ -9,9 +9,9 @@ import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.Bodies.NewPolicy;
-import io.wgfabric.core.wire.Bodies.OnOrOff;
-import io.wgfabric.core.wire.Replies.Mesh;
+import io.wgfabric.core.wire.ApiRequests.MeshSettingsRequest;
+import io.wgfabric.core.wire.ApiRequests.SetPresharedKeysRequest;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
 import java.time.Duration;
 
 /** The routes for the settings of the mesh as a whole. */
@@ -30,7 +30,7 @@ final class MeshRoutes {
     }
 
     void change(Exchange exchange) {
-        MeshSettings policy = policy(Answers.body(exchange, NewPolicy.class));
+        MeshSettings policy = policy(Answers.body(exchange, MeshSettingsRequest.class));
         RequestId request = Answers.requestId(exchange);
         answers.later(
                 exchange,
@@ -43,7 +43,7 @@ final class MeshRoutes {
     }
 
     void setPresharedKeys(Exchange exchange) {
-        boolean on = Answers.body(exchange, OnOrOff.class).on();
+        boolean on = Answers.body(exchange, SetPresharedKeysRequest.class).on();
         RequestId request = Answers.requestId(exchange);
         answers.later(
                 exchange,
@@ -52,7 +52,7 @@ final class MeshRoutes {
                 keys -> mesh(core.fabric().view(), core.presence()));
     }
 
-    private static MeshSettings policy(NewPolicy body) {
+    private static MeshSettings policy(MeshSettingsRequest body) {
         if (body.topology() == null) {
             throw Answers.invalid("field 'topology' is missing; it is mesh or hub");
         }
@@ -65,11 +65,11 @@ final class MeshRoutes {
         }
     }
 
-    private static Mesh mesh(FabricView view, PresenceTracker presence) {
+    private static MeshResponse mesh(FabricView view, PresenceTracker presence) {
         MeshSettings policy = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
         PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
         Duration every = policy.rotateEvery();
-        return new Mesh(
+        return new MeshResponse(
                 policy.topology().text(),
                 every == null ? null : every.toSeconds(),
                 view.nodes().stream()

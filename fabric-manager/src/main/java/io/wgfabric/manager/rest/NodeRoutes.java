@@ -20,16 +20,16 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.Bodies.HubOrNot;
-import io.wgfabric.core.wire.Bodies.Networks;
-import io.wgfabric.core.wire.Bodies.NewKey;
-import io.wgfabric.core.wire.Bodies.NewName;
-import io.wgfabric.core.wire.Bodies.Reach;
-import io.wgfabric.core.wire.Bodies.Reason;
-import io.wgfabric.core.wire.Bodies.Tags;
+import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
+import io.wgfabric.core.wire.ApiRequests.QuarantineRequest;
+import io.wgfabric.core.wire.ApiRequests.RenameNodeRequest;
+import io.wgfabric.core.wire.ApiRequests.SetHubRequest;
+import io.wgfabric.core.wire.ApiRequests.SetRoutesRequest;
+import io.wgfabric.core.wire.ApiRequests.SetTagsRequest;
+import io.wgfabric.core.wire.ApiRequests.UpdateEndpointsRequest;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
-import io.wgfabric.core.wire.NodeRow;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
 import java.nio.charset.StandardCharsets;
@@ -82,7 +82,7 @@ final class NodeRoutes {
     }
 
     /** A node of a list; its row is made only if it is shown. */
-    private record Listed(NodeId id, Supplier<NodeRow> row) {}
+    private record Listed(NodeId id, Supplier<NodeInfo> row) {}
 
     /** Returns the members, and if wanted the removed nodes, in the order of their ids. */
     private Stream<Listed> all(FabricView view, boolean removedToo) {
@@ -96,7 +96,7 @@ final class NodeRoutes {
                 : members;
     }
 
-    private NodeRow row(Node node, @Nullable Boolean stale) {
+    private NodeInfo row(Node node, @Nullable Boolean stale) {
         return NodeRows.of(node, core, stale);
     }
 
@@ -124,7 +124,7 @@ final class NodeRoutes {
 
     void heartbeat(Exchange exchange) {
         Endpoint seen = null;
-        HeartbeatAnswer.Duty duty = null;
+        HeartbeatResponse.MonitoringAssignment duty = null;
         boolean asked = Answers.flag(exchange, "rest");
         boolean rests = false;
         if (exchange.caller() instanceof Caller.Member member) {
@@ -132,12 +132,13 @@ final class NodeRoutes {
             Heartbeat heartbeat = Answers.body(exchange, Heartbeat.class);
             duty = new FailoverPlanner(core.fabric().view(), core.presence())
                     .monitoringFor(member.node(), !answers.isLeaderless());
-            Heartbeat.Carrying carrying = heartbeat.carrying();
+            Heartbeat.ForwardingReport carrying = heartbeat.carrying();
             boolean believed = carrying == null
                     || (duty != null
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
             core.presence()
-                    .recordHeartbeat(node, member.actor().from(), believed ? heartbeat : heartbeat.withoutCarrying());
+                    .recordHeartbeat(
+                            node, member.actor().from(), believed ? heartbeat : heartbeat.withoutForwardingReport());
             core.vantage()
                     .twins()
                     .heard(
@@ -151,11 +152,11 @@ final class NodeRoutes {
             // A router or a gateway hears of a duty only by the answer to a heartbeat.
             rests = hub.heartbeat(node, asked && !FailoverPlanner.mayNeedMonitoring(member.node()));
         }
-        Answers.json(exchange, 200, new HeartbeatAnswer(seen, duty, asked ? rests : null));
+        Answers.json(exchange, 200, new HeartbeatResponse(seen, duty, asked ? rests : null));
     }
 
     void publishKey(Exchange exchange) {
-        NewKey body = Answers.body(exchange, NewKey.class);
+        PublishKeyRequest body = Answers.body(exchange, PublishKeyRequest.class);
         change(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
     }
 
@@ -178,7 +179,7 @@ final class NodeRoutes {
     }
 
     void updateReach(Exchange exchange) {
-        Reach body = Answers.body(exchange, Reach.class);
+        UpdateEndpointsRequest body = Answers.body(exchange, UpdateEndpointsRequest.class);
         if (exchange.caller() instanceof Caller.Member member) {
             // Two programs of one node would undo each other's changes, once a second and for ever.
             core.vantage().twins().of(member.node().id()).ifPresent(twice -> {
@@ -196,7 +197,7 @@ final class NodeRoutes {
     }
 
     void quarantine(Exchange exchange) {
-        Reason body = Answers.body(exchange, Reason.class);
+        QuarantineRequest body = Answers.body(exchange, QuarantineRequest.class);
         String reason = body.reason();
         if (reason == null || reason.isBlank()) {
             throw Answers.invalid("field 'reason' says why the node is quarantined");
@@ -218,22 +219,22 @@ final class NodeRoutes {
     }
 
     void rename(Exchange exchange) {
-        NewName body = Answers.body(exchange, NewName.class);
+        RenameNodeRequest body = Answers.body(exchange, RenameNodeRequest.class);
         change(exchange, node -> new Command.RenameNode(node, body.name()));
     }
 
     void setTags(Exchange exchange) {
-        Tags body = Answers.body(exchange, Tags.class);
+        SetTagsRequest body = Answers.body(exchange, SetTagsRequest.class);
         change(exchange, node -> new Command.TagNode(node, body.tags()));
     }
 
     void setHub(Exchange exchange) {
-        HubOrNot body = Answers.body(exchange, HubOrNot.class);
+        SetHubRequest body = Answers.body(exchange, SetHubRequest.class);
         change(exchange, node -> new Command.SetHub(node, body.hub()));
     }
 
     void offerRoutes(Exchange exchange) {
-        Networks body = Answers.body(exchange, Networks.class);
+        SetRoutesRequest body = Answers.body(exchange, SetRoutesRequest.class);
         change(
                 exchange,
                 node -> node.routing().offered().equals(body.networks()),
@@ -241,7 +242,7 @@ final class NodeRoutes {
     }
 
     void approveRoutes(Exchange exchange) {
-        Networks body = Answers.body(exchange, Networks.class);
+        SetRoutesRequest body = Answers.body(exchange, SetRoutesRequest.class);
         boolean sameSite = Answers.flag(exchange, "same-site");
         change(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
     }

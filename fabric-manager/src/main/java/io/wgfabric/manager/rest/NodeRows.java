@@ -5,8 +5,8 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RemovedNode;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.NodeRow;
-import io.wgfabric.core.wire.NodeRow.Status;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.NodeInfo.NodeStatus;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -20,33 +20,33 @@ final class NodeRows {
 
     private NodeRows() {}
 
-    static NodeRow of(Node node, Core core, @Nullable Boolean stale) {
+    static NodeInfo of(Node node, Core core, @Nullable Boolean stale) {
         if (node.isDevice()) {
             return ofDevice(node, core, stale);
         }
         Optional<PresenceTracker.LastHeartbeat> sighting = core.presence().last(node.id());
         String drift = core.drift().describe(node.id());
-        return NodeRow.of(
+        return NodeInfo.of(
                 node,
                 standing(node, core, sighting),
                 sighting.map(seen -> seen.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
-                sighting.map(seen -> NodeRow.Heard.of(seen.heartbeat(), drift, seen.from()))
+                sighting.map(seen -> NodeInfo.HeartbeatInfo.of(seen.heartbeat(), drift, seen.from()))
                         .orElse(null),
                 null,
                 stale);
     }
 
-    static NodeRow of(RemovedNode removed) {
-        return NodeRow.of(
+    static NodeInfo of(RemovedNode removed) {
+        return NodeInfo.of(
                 removed.node(),
-                new Status("removed", removed.removed(), removed.cause(), name(removed.by())),
+                new NodeStatus("removed", removed.removed(), removed.cause(), name(removed.by())),
                 null,
                 null,
                 null,
                 null);
     }
 
-    private static NodeRow ofDevice(Node node, Core core, @Nullable Boolean stale) {
+    private static NodeInfo ofDevice(Node node, Core core, @Nullable Boolean stale) {
         Optional<PresenceTracker.DeviceSession> visit = core.presence().deviceSession(node.id());
         Instant handshake = visit.map(seen -> seen.handshake().truncatedTo(ChronoUnit.SECONDS))
                 .orElse(null);
@@ -55,29 +55,29 @@ final class NodeRows {
                 .map(Node::name)
                 .orElse(null);
         boolean live = visit.filter(seen -> seen.isLive(core.presence().now())).isPresent();
-        Status status = new Status(
+        NodeStatus status = new NodeStatus(
                 live ? "online" : "offline",
                 handshake == null ? node.status().since() : handshake,
                 live ? "it has a session with a gateway" : "it has no session with a gateway",
                 null);
-        NodeRow.DeviceState state = visit.map(PresenceTracker.DeviceSession::report)
-                .map(report -> new NodeRow.DeviceState(
+        NodeInfo.DeviceState state = visit.map(PresenceTracker.DeviceSession::report)
+                .map(report -> new NodeInfo.DeviceState(
                         gateway,
                         node.expires(),
                         report.endpoint(),
                         /* receivedBytes= */ report.sentBytes(),
                         /* sentBytes= */ report.receivedBytes()))
-                .orElse(new NodeRow.DeviceState(gateway, node.expires(), null, 0, 0));
-        return NodeRow.of(
+                .orElse(new NodeInfo.DeviceState(gateway, node.expires(), null, 0, 0));
+        return NodeInfo.of(
                 node, node.isActive() ? status : standing(node, core, Optional.empty()), handshake, null, state, stale);
     }
 
-    private static Status standing(Node node, Core core, Optional<PresenceTracker.LastHeartbeat> sighting) {
+    private static NodeStatus standing(Node node, Core core, Optional<PresenceTracker.LastHeartbeat> sighting) {
         PresenceTracker presence = core.presence();
         String status = status(node, presence);
         String by = node.status().by() == null ? null : name(node.status().by());
         if (!node.isActive()) {
-            return new Status(
+            return new NodeStatus(
                     status,
                     node.status().since(),
                     node.status().cause(),
@@ -94,23 +94,24 @@ final class NodeRows {
                         sighting.map(PresenceTracker.LastHeartbeat::since).orElse(silentSince);
                 Optional<String> twice = core.vantage().twins().of(node.id());
                 if (twice.isPresent()) {
-                    yield new Status(status, since, twice.get(), heardBy);
+                    yield new NodeStatus(status, since, twice.get(), heardBy);
                 }
                 yield since.isBefore(node.status().since())
-                        ? new Status(
+                        ? new NodeStatus(
                                 status, node.status().since(), node.status().cause(), by)
-                        : new Status(status, since, "its heartbeats arrive", heardBy);
+                        : new NodeStatus(status, since, "its heartbeats arrive", heardBy);
             }
             case SUSPECT ->
                 sighting.isEmpty()
-                        ? new Status(status, silentSince, "no heartbeat yet", null)
-                        : new Status(
+                        ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
+                        : new NodeStatus(
                                 status,
                                 silentSince.plus(PresenceTracker.SUSPECT_AFTER),
                                 silence(presence, node),
                                 heardBy);
             case OFFLINE ->
-                new Status(status, silentSince.plus(PresenceTracker.OFFLINE_AFTER), silence(presence, node), heardBy);
+                new NodeStatus(
+                        status, silentSince.plus(PresenceTracker.OFFLINE_AFTER), silence(presence, node), heardBy);
         };
     }
 

@@ -16,11 +16,11 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.wire.Bodies.NewOperator;
-import io.wgfabric.core.wire.Bodies.ProviderSettings;
-import io.wgfabric.core.wire.OperatorCreated;
-import io.wgfabric.core.wire.OperatorRow;
-import io.wgfabric.core.wire.Replies.ProviderAnswer;
+import io.wgfabric.core.wire.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.core.wire.OperatorInfo;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,7 +38,7 @@ final class OperatorRoutes {
     }
 
     void create(Exchange exchange) {
-        Operator operator = operator(Answers.body(exchange, NewOperator.class));
+        Operator operator = operator(Answers.body(exchange, CreateOperatorRequest.class));
         answers.later(
                 exchange,
                 core.fabric()
@@ -59,7 +59,7 @@ final class OperatorRoutes {
                         read,
                         read.view().operators().stream(),
                         operator -> operator.id().text(),
-                        OperatorRow::of));
+                        OperatorInfo::of));
     }
 
     void revoke(Exchange exchange) {
@@ -83,7 +83,7 @@ final class OperatorRoutes {
     void setProvider(Exchange exchange) {
         IdentityProvider provider;
         try {
-            provider = Answers.body(exchange, ProviderSettings.class).provider();
+            provider = Answers.body(exchange, IdentityProviderSettings.class).provider();
         } catch (IllegalArgumentException e) {
             throw Answers.invalid(String.valueOf(e.getMessage()));
         }
@@ -106,8 +106,8 @@ final class OperatorRoutes {
                 });
     }
 
-    private static ProviderAnswer answer(@Nullable IdentityProvider provider) {
-        return new ProviderAnswer(provider == null ? null : ProviderSettings.of(provider));
+    private static IdentityProviderResponse answer(@Nullable IdentityProvider provider) {
+        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider));
     }
 
     /**
@@ -129,7 +129,7 @@ final class OperatorRoutes {
                         Reason.OPERATOR_UNKNOWN, "no operator has this id or name; see 'fabric operator list'")));
     }
 
-    private static Operator operator(NewOperator body) {
+    private static Operator operator(CreateOperatorRequest body) {
         try {
             return body.operator();
         } catch (IllegalArgumentException e) {
@@ -137,8 +137,8 @@ final class OperatorRoutes {
         }
     }
 
-    private static OperatorCreated created(Operator operator, FabricView view, ClusterKeyring keyring) {
-        return new OperatorCreated(
+    private static CreateOperatorResponse created(Operator operator, FabricView view, ClusterKeyring keyring) {
+        return new CreateOperatorResponse(
                 operator.id(),
                 operator.name(),
                 operator.access().text(),

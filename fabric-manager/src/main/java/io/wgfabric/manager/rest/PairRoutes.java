@@ -3,9 +3,9 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.NodeId;
+import io.wgfabric.core.wire.ApiResponses.NodePairReports;
+import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.PairReport;
-import io.wgfabric.core.wire.Replies.NodePairs;
-import io.wgfabric.core.wire.Replies.PairRow;
 import java.util.List;
 import java.util.Optional;
 
@@ -50,7 +50,7 @@ final class PairRoutes {
                         read,
                         read.view().nodes().stream(),
                         node -> node.id().text(),
-                        node -> new NodePairs(node.id(), ofMembers(read.view(), node))));
+                        node -> new NodePairReports(node.id(), ofMembers(read.view(), node))));
     }
 
     /**
@@ -69,9 +69,9 @@ final class PairRoutes {
         return view.node(id).filter(Node::isActive);
     }
 
-    private static PairRow row(FabricView view, PairReport report) {
+    private static PairInfo row(FabricView view, PairReport report) {
         NodeId via = report.via();
-        return new PairRow(
+        return new PairInfo(
                 report.other(),
                 view.node(report.other()).orElseThrow().name(),
                 via == null ? DIRECT : RELAYED,

@@ -15,12 +15,12 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Selector;
 import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PolicyEvaluator;
-import io.wgfabric.core.wire.Replies.Explanation;
-import io.wgfabric.core.wire.Replies.PolicyAnswer;
-import io.wgfabric.core.wire.Replies.PolicyEffect;
-import io.wgfabric.core.wire.Replies.Unfiltered;
-import io.wgfabric.core.wire.Replies.VersionRow;
-import io.wgfabric.core.wire.Replies.Versions;
+import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
+import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
+import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -68,7 +68,7 @@ final class PolicyRoutes {
         answers.laterRead(exchange, answers.newest(), read -> {
             List<PolicyVersion> versions = versions(read.view());
             PolicyVersion newest = versions.isEmpty() ? null : versions.get(versions.size() - 1);
-            return new PolicyAnswer(
+            return new PolicyResponse(
                     newest == null ? null : newest.number(),
                     newest == null ? null : newest.since(),
                     newest == null ? null : who(read.view(), newest),
@@ -77,7 +77,7 @@ final class PolicyRoutes {
                             ? List.of()
                             : read.view().nodes().stream()
                                     .flatMap(node ->
-                                            unfiltered(node).stream().map(why -> new Unfiltered(node.name(), why)))
+                                            unfiltered(node).stream().map(why -> new UnfilteredNode(node.name(), why)))
                                     .toList(),
                     read.staleMark());
         });
@@ -95,8 +95,8 @@ final class PolicyRoutes {
         answers.laterRead(
                 exchange,
                 answers.newest(),
-                read -> new Versions(versions(read.view()).stream()
-                        .map(version -> new VersionRow(
+                read -> new PolicyVersionsResponse(versions(read.view()).stream()
+                        .map(version -> new PolicyVersionInfo(
                                 version.number(),
                                 version.since(),
                                 who(read.view(), version),
@@ -129,10 +129,10 @@ final class PolicyRoutes {
      *
      * @param before the policy before it; null for none
      */
-    private static PolicyEffect effect(AccessPolicy policy, @Nullable AccessPolicy before, FabricView view) {
+    private static PolicyImpact effect(AccessPolicy policy, @Nullable AccessPolicy before, FabricView view) {
         PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
         PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(before);
-        return new PolicyEffect(
+        return new PolicyImpact(
                 policy.rules().size(),
                 policy.tests().size(),
                 check.runTests(),
@@ -192,16 +192,16 @@ final class PolicyRoutes {
         answers.laterRead(exchange, answers.newest(), read -> explain(read.view(), from, to, ports));
     }
 
-    private Explanation explain(FabricView view, String from, String to, PortRange ports) {
+    private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
         FlowEndpoint source = party(view, from);
         FlowEndpoint target = party(view, to);
         AccessPolicy policy = inForce(view).orElse(null);
         if (policy == null) {
-            return new Explanation(true, "there is no access policy, so every node reaches every other", null);
+            return new PolicyExplanation(true, "there is no access policy, so every node reaches every other", null);
         }
         OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
         if (rule.isPresent()) {
-            return new Explanation(
+            return new PolicyExplanation(
                     true,
                     "rule " + (rule.getAsInt() + 1) + " opens it: "
                             + policy.rules().get(rule.getAsInt()),
@@ -213,7 +213,7 @@ final class PolicyRoutes {
                         .flatMap(this::unfiltered)
                         .map(why -> "; but " + to + " lets in everything: " + why)
                         .orElse("");
-        return new Explanation(false, "no rule opens " + ports + " from " + from + " to " + to + more, null);
+        return new PolicyExplanation(false, "no rule opens " + ports + " from " + from + " to " + to + more, null);
     }
 
     /** Returns the node with this name, id or address, or else the network or the internet that is behind nodes. */

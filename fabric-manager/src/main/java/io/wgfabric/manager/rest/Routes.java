@@ -20,26 +20,26 @@ import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.PoolUsage;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.wire.AddressRow;
-import io.wgfabric.core.wire.Bodies;
-import io.wgfabric.core.wire.CertificateAnswer;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiResponses;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.CertificateRequest;
-import io.wgfabric.core.wire.Devices;
+import io.wgfabric.core.wire.CertificateResponse;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.core.wire.DeviceMessages;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatAnswer;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
-import io.wgfabric.core.wire.NodeRow;
-import io.wgfabric.core.wire.OperatorCreated;
-import io.wgfabric.core.wire.OperatorRow;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.OperatorInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.core.wire.Replies;
-import io.wgfabric.core.wire.SigningKeyRow;
-import io.wgfabric.core.wire.StatusAnswer;
-import io.wgfabric.core.wire.TokenRow;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.TokenInfo;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
@@ -89,7 +89,7 @@ final class Routes {
         certificates = new CertificateRoute(core);
         sessions = new SessionRoutes(core, answers, door, open, people);
         table = Stream.concat(table().stream(), UiFiles.routes().stream()).toList();
-        document = Json.mapper().writeValueAsBytes(OpenApi.document(table, Version.text()));
+        document = Json.mapper().writeValueAsBytes(OpenApi.document(table, BuildVersion.text()));
     }
 
     private List<Route> table() {
@@ -98,7 +98,7 @@ final class Routes {
                         .does(
                                 "Joins a node with a token: one request, one decision, its certificate and configuration.")
                         .takes(JoinRequest.class)
-                        .gives(JoinAnswer.class)
+                        .gives(JoinResponse.class)
                         // The request id in the body makes it repeatable.
                         .unkeyed()
                         .refuses(403, 404, 409),
@@ -115,260 +115,260 @@ final class Routes {
                         .does("Says that the node is there, and asks where it is seen.")
                         .query("rest", boolean.class, "Asks to leave out heartbeats while its watch stream answers.")
                         .takes(Heartbeat.class)
-                        .gives(HeartbeatAnswer.class)
+                        .gives(HeartbeatResponse.class)
                         .unkeyed(),
                 route(GET, "/v1/nodes", nodes::list, VIEWER, MANAGER)
                         .does("The nodes, by id.")
                         .query("all", boolean.class, "Also those that were removed.")
-                        .lists(NodeRow.class),
+                        .lists(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}", nodes::show, VIEWER, MANAGER, ITSELF, PENDING)
                         .does("One node, by id or name.")
                         .query("all", boolean.class, "Also if it was removed.")
-                        .gives(NodeRow.class),
+                        .gives(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::ofNode, VIEWER, MANAGER, ITSELF)
                         .does("How a node reaches the others, as it says: by the other ends' ids.")
-                        .lists(Replies.PairRow.class),
+                        .lists(ApiResponses.PairInfo.class),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
                         .does("Removes a node for good, with the join token that it came with, or lets it leave.")
                         .query("reason", String.class, "Why, for the others.")
                         .query("keep-token", boolean.class, "The token goes on admitting others."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
                         .does("The new key of a plane that is being rotated.")
-                        .takes(Bodies.NewKey.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.PublishKeyRequest.class)
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
                         .does(
                                 "The pre-shared keys of pairs with the node that asks; those that are not known are left out.")
                         .takes(PresharedKeyRequest.class)
-                        .gives(PresharedKeyAnswer.class)
+                        .gives(PresharedKeyResponse.class)
                         // Nothing is written.
                         .unkeyed(),
                 route(POST, "/v1/nodes/{id}/certificate", certificates::renew, RENEWING)
                         .does("The certificate that follows, for the same key.")
                         .takes(CertificateRequest.class)
-                        .gives(CertificateAnswer.class)
+                        .gives(CertificateResponse.class)
                         // Each certificate has a serial number of its own, and any of them will do.
                         .unkeyed(),
                 route(PUT, "/v1/nodes/{id}/reach", nodes::updateReach, ITSELF)
                         .does("Where a node is reached now.")
-                        .takes(Bodies.Reach.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.UpdateEndpointsRequest.class)
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
                         .does("Begins to rotate a node's keys.")
-                        .gives(NodeRow.class),
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/quarantine", nodes::quarantine, OPERATOR, MANAGER)
                         .does("Takes a node off every other node's interface.")
-                        .takes(Bodies.Reason.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.QuarantineRequest.class)
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/release", nodes::release, OPERATOR, MANAGER)
                         .does("Ends a quarantine.")
-                        .gives(NodeRow.class),
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/approve", nodes::approve, OPERATOR, MANAGER)
                         .does("Lets a pending node into the mesh.")
-                        .gives(NodeRow.class),
+                        .gives(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
                         .does("Lets a node back in whose certificate expired too long ago to be renewed.")
-                        .gives(NodeRow.class),
+                        .gives(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .does("Gives a node another name.")
-                        .takes(Bodies.NewName.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.RenameNodeRequest.class)
+                        .gives(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
                         .does("The tags of a node; all of them, each time.")
-                        .takes(Bodies.Tags.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.SetTagsRequest.class)
+                        .gives(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .does("Says whether a node forwards between nodes that have no tunnel with each other.")
-                        .takes(Bodies.HubOrNot.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.SetHubRequest.class)
+                        .gives(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::offerRoutes, ITSELF)
                         .does("The networks behind a node that it would forward to.")
-                        .takes(Bodies.Networks.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.SetRoutesRequest.class)
+                        .gives(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
                         .does("Those of the offered networks that the others send to the node; all of them, each time.")
                         .query("same-site", boolean.class, "Other nodes lead to the same machines; this one stands by.")
-                        .takes(Bodies.Networks.class)
-                        .gives(NodeRow.class),
+                        .takes(ApiRequests.SetRoutesRequest.class)
+                        .gives(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::keys, ITSELF)
                         .does("The keys of the interface for devices, for a gateway.")
-                        .gives(Devices.GatewayKeys.class),
+                        .gives(DeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .does("Adds a node without an agent. Its file stands in this answer alone.")
-                        .takes(Devices.NewDevice.class)
-                        .gives(201, Devices.DeviceAdded.class),
+                        .takes(DeviceMessages.AddDeviceRequest.class)
+                        .gives(201, DeviceMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
                         .does("Adds a device with a join token.")
-                        .takes(Devices.DeviceJoin.class)
-                        .gives(201, Devices.DeviceAdded.class)
+                        .takes(DeviceMessages.DeviceJoinRequest.class)
+                        .gives(201, DeviceMessages.AddDeviceResponse.class)
                         .unkeyed()
                         .refuses(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
                         .does("Lets the gateways take the place of a WireGuard server; its peers become devices.")
-                        .takes(Devices.DeviceImport.class)
+                        .takes(DeviceMessages.DeviceImportRequest.class)
                         .unkeyed()
-                        .gives(Devices.GatewayList.class),
+                        .gives(DeviceMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::gateways, VIEWER, MANAGER)
                         .does("The nodes that devices connect to, and their endpoint.")
-                        .gives(Devices.GatewayList.class),
+                        .gives(DeviceMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
                         .does("Changes the gateways, their endpoint or their key.")
-                        .takes(Devices.NewGateways.class)
+                        .takes(DeviceMessages.SetGatewaysRequest.class)
                         .unkeyed()
-                        .gives(Devices.GatewayList.class),
+                        .gives(DeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .does("The topology, its hubs, how often keys are rotated unasked, and pre-shared keys.")
-                        .gives(Replies.Mesh.class),
+                        .gives(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::ofMesh, VIEWER, MANAGER)
                         .does("How nodes reach each other, by their ids: each pair as 'NODE SECONDS', the age of its"
                                 + " newest handshake, 'NODE -' for none yet, or 'NODE via NODE'.")
-                        .lists(Replies.NodePairs.class, PairRoutes.MAX_NODES),
+                        .lists(ApiResponses.NodePairReports.class, PairRoutes.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::change, ADMIN)
                         .does("Changes the topology, and how often keys are rotated unasked.")
-                        .takes(Bodies.NewPolicy.class)
-                        .gives(Replies.Mesh.class),
+                        .takes(ApiRequests.MeshSettingsRequest.class)
+                        .gives(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
                         .does("Switches the pre-shared keys of pairs on or off; each node gets new keys for it.")
-                        .takes(Bodies.OnOrOff.class)
-                        .gives(Replies.Mesh.class),
+                        .takes(ApiRequests.SetPresharedKeysRequest.class)
+                        .gives(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
                         .does("Who may reach what, and which nodes do not keep to it.")
-                        .gives(Replies.PolicyAnswer.class),
+                        .gives(ApiResponses.PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
                         .does("Sets the access policy, if it passes its own tests.")
                         .takes(AccessPolicy.class)
-                        .gives(Replies.PolicyEffect.class),
+                        .gives(ApiResponses.PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .does("Takes the access policy out of force: every node reaches every other.")
-                        .gives(Replies.PolicyEffect.class),
+                        .gives(ApiResponses.PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .does("What an access policy would do; nothing changes.")
                         .takes(AccessPolicy.class)
-                        .gives(Replies.PolicyEffect.class)
+                        .gives(ApiResponses.PolicyImpact.class)
                         .unkeyed(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
                         .does("Whether one reaches a port of another, and by which rule.")
                         .query("from", String.class, "A node's name, id or address.")
                         .query("to", String.class, "The same; or an address or a network behind nodes, or 'internet'.")
                         .query("port", String.class, "Such as tcp/5432, udp/53 or icmp.")
-                        .gives(Replies.Explanation.class),
+                        .gives(ApiResponses.PolicyExplanation.class),
                 route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
                         .does("The newest access policies, the one in force last.")
-                        .gives(Replies.Versions.class),
+                        .gives(ApiResponses.PolicyVersionsResponse.class),
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
                         .does("The names by which nodes find each other, and the domain behind them.")
-                        .gives(Replies.DnsAnswer.class),
+                        .gives(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
                         .does("Adds a name that no node has by itself.")
-                        .takes(Bodies.NewRecord.class)
-                        .gives(Replies.DnsAnswer.class),
+                        .takes(ApiRequests.AddDnsRecordRequest.class)
+                        .gives(ApiResponses.DnsResponse.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
                         .does("Drops a name that was added, with all its addresses.")
-                        .gives(Replies.DnsAnswer.class),
+                        .gives(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
                         .does("Sets the domain behind each name.")
-                        .takes(Bodies.NewDomain.class)
-                        .gives(Replies.DnsAnswer.class),
+                        .takes(ApiRequests.SetDomainRequest.class)
+                        .gives(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
                         .does("Sets the name servers of a private domain; without any its rule goes.")
                         .takes(DnsSettings.Upstream.class)
-                        .gives(Replies.DnsAnswer.class),
+                        .gives(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
                         .does("Makes a join token. Its text stands in this answer alone.")
-                        .takes(NewToken.class)
-                        .gives(201, TokenRow.TokenCreated.class),
+                        .takes(CreateTokenRequest.class)
+                        .gives(201, TokenInfo.CreateTokenResponse.class),
                 route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
                         .does("The join tokens, by id; nothing in them admits anybody.")
-                        .lists(TokenRow.class),
+                        .lists(TokenInfo.class),
                 route(GET, "/v1/tokens/{id}", tokens::show, VIEWER, MANAGER)
                         .does("One join token.")
-                        .gives(TokenRow.TokenLineage.class),
+                        .gives(TokenInfo.TokenDetails.class),
                 route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
                         .does("Revokes a join token.")
                         .query("cascade", boolean.class, "Also quarantines the nodes that joined with it.")
-                        .gives(TokenRow.class),
+                        .gives(TokenInfo.class),
                 route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
                         .does("Seals the cluster's secrets under a new key.")
-                        .gives(Replies.Rotated.class),
+                        .gives(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
                         .does("Sets the cluster's time to what its managers' clocks agree on.")
-                        .gives(Replies.TimeChanged.class),
+                        .gives(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
                         .does("Lets an operator in, by the hash of a secret that the caller made.")
-                        .takes(Bodies.NewOperator.class)
-                        .gives(201, OperatorCreated.class),
+                        .takes(ApiRequests.CreateOperatorRequest.class)
+                        .gives(201, CreateOperatorResponse.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
                         .does("The operators, by id.")
-                        .lists(OperatorRow.class),
+                        .lists(OperatorInfo.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
                         .does("Revokes an operator, by id or name."),
                 route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
                         .does("The identity provider at which people sign in, and the roles of its groups.")
-                        .gives(Replies.ProviderAnswer.class),
+                        .gives(ApiResponses.IdentityProviderResponse.class),
                 route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
                         .does("Sets the identity provider; roles change at once, also in open sessions.")
-                        .takes(Bodies.ProviderSettings.class)
-                        .gives(Replies.ProviderAnswer.class),
+                        .takes(ApiRequests.IdentityProviderSettings.class)
+                        .gives(ApiResponses.IdentityProviderResponse.class),
                 route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
                         .does("Ends the access of all people of the identity provider.")
-                        .gives(Replies.ProviderAnswer.class),
+                        .gives(ApiResponses.IdentityProviderResponse.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
                         .does("The keys that sign tokens and configurations, and the authority's.")
-                        .lists(SigningKeyRow.class),
+                        .lists(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/rotate", signing::rotate, ADMIN)
                         .does("Begins to rotate a signing key; the fabric does the rest by itself.")
-                        .gives(SigningKeyRow.class),
+                        .gives(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/retire", signing::retire, ADMIN)
                         .does("Retires the old signing key now: what it signed is worth nothing from then on.")
-                        .takes(Bodies.Retirement.class)
-                        .gives(SigningKeyRow.class),
+                        .takes(ApiRequests.RetireKeyRequest.class)
+                        .gives(SigningKeyInfo.class),
                 route(GET, "/v1/ipam/pools", addresses::pools, VIEWER, MANAGER)
                         .does("The address pools, all of them.")
                         .lists(PoolUsage.class),
                 route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
                         .does("Adds an address pool.")
-                        .takes(Bodies.NewPool.class)
+                        .takes(ApiRequests.AddPoolRequest.class)
                         .gives(201, PoolUsage.class),
                 route(GET, "/v1/ipam/addresses", addresses::addresses, VIEWER, MANAGER)
                         .does("The addresses that are in use, reserved or at rest, in their order.")
-                        .lists(AddressRow.class),
+                        .lists(AddressInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
                         .does("Keeps an address for the node of a name.")
-                        .takes(Bodies.NewReservation.class)
-                        .gives(201, AddressRow.class),
+                        .takes(ApiRequests.ReserveAddressRequest.class)
+                        .gives(201, AddressInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
                         .does("Drops an address's reservation; if it has none, ends its rest.")
-                        .gives(AddressRow.class),
+                        .gives(AddressInfo.class),
                 route(GET, "/v1/sign-in", sessions::offer, ANYONE)
                         .does("Whether the caller is signed in, and at which identity provider he could.")
                         .query("begin", String.class, "'browser' begins a sign-in there, and sets its cookie.")
-                        .gives(Replies.SignInOffer.class)
+                        .gives(ApiResponses.SignInOptions.class)
                         .refuses(424),
                 route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
                         .does("Signs in at the web page with the code of a link, or of the identity provider.")
-                        .takes(Bodies.SignInCode.class)
-                        .gives(201, Replies.Session.class)
+                        .takes(ApiRequests.SignInRequest.class)
+                        .gives(201, ApiResponses.SessionInfo.class)
                         .unkeyed()
                         .refuses(401, 424),
                 route(POST, "/v1/sign-in/links", sessions::link, VIEWER)
                         .does("Makes a link that signs its first user in as this operator, at this manager.")
-                        .gives(201, Replies.SignInLink.class)
+                        .gives(201, ApiResponses.SignInLink.class)
                         .unkeyed(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
                         .does("Signs in at the web page: a cookie of this manager's takes the credential's place.")
-                        .gives(201, Replies.Session.class)
+                        .gives(201, ApiResponses.SessionInfo.class)
                         // Each request opens another session.
                         .unkeyed(),
                 route(GET, "/v1/session", sessions::show, VIEWER)
                         .does("Who is signed in.")
-                        .gives(Replies.Session.class),
+                        .gives(ApiResponses.SessionInfo.class),
                 route(DELETE, "/v1/session", sessions::close, VIEWER)
                         .does("Signs out.")
                         .unkeyed(),
                 route(GET, "/v1/status", status::status, VIEWER, NODE)
                         .does("The cluster at a glance.")
                         .query("exact", boolean.class, "For an admin: with the digest of this very revision.")
-                        .gives(StatusAnswer.class),
+                        .gives(StatusResponse.class),
                 // A manager has all of the state and the sealing key in any case.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
                         .does("The newest state, sealed as a whole.")
@@ -378,13 +378,13 @@ final class Routes {
                         .query("nodes", boolean.class, "The chain of what nodes did by themselves instead.")
                         .query("limit", int.class, "At most so many entries, 1 to 1000; 100 if left out.")
                         .query("after", long.class, "Begin after the entry with this number.")
-                        .gives(Replies.AuditPage.class),
+                        .gives(ApiResponses.AuditPage.class),
                 route(GET, "/healthz", status::healthy, ANYONE)
                         .does("Whether the process is up and its replica goes on.")
-                        .gives(Replies.Health.class),
+                        .gives(ApiResponses.HealthResponse.class),
                 route(GET, "/readyz", status::ready, ANYONE)
                         .does("Whether this manager can do its work.")
-                        .gives(Replies.Health.class),
+                        .gives(ApiResponses.HealthResponse.class),
                 route(GET, OpenApi.PATH, this::describe, ANYONE)
                         .does("This document.")
                         .gives(JsonNode.class),

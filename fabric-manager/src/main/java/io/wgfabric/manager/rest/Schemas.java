@@ -6,7 +6,7 @@ import io.wgfabric.api.Node;
 import io.wgfabric.api.Revision;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Page;
-import io.wgfabric.core.wire.WrittenNode;
+import io.wgfabric.core.wire.SerializedNode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -141,7 +141,7 @@ final class Schemas {
                 throw new IllegalStateException("two records are named " + name + "; a document has one of each name");
             }
             names.put(type, name);
-            components.put(name, record(type == Node.class ? WrittenNode.class : type, Map.of(), closed));
+            components.put(name, record(type == Node.class ? SerializedNode.class : type, Map.of(), closed));
         }
         return reference(name);
     }

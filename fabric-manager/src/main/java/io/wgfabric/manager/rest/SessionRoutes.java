@@ -4,12 +4,12 @@ import io.wgfabric.api.Fabric;
 import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.core.wire.Bodies.SignInCode;
+import io.wgfabric.core.wire.ApiRequests.SignInRequest;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
+import io.wgfabric.core.wire.ApiResponses.SessionInfo;
+import io.wgfabric.core.wire.ApiResponses.SignInLink;
+import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.core.wire.Replies.ProviderOffer;
-import io.wgfabric.core.wire.Replies.Session;
-import io.wgfabric.core.wire.Replies.SignInLink;
-import io.wgfabric.core.wire.Replies.SignInOffer;
 import io.wgfabric.manager.oidc.OpenIdClient.Attempt;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -62,7 +62,7 @@ final class SessionRoutes {
         Answers.json(exchange, 201, begin(exchange, holderOfCredential(exchange)));
     }
 
-    private Session begin(Exchange exchange, Sessions.Holder holder) {
+    private SessionInfo begin(Exchange exchange, Sessions.Holder holder) {
         if (!(holder.caller(exchange.caller().from()) instanceof Caller.Staff staff)) {
             throw refused("this operator has no access any more");
         }
@@ -85,13 +85,13 @@ final class SessionRoutes {
         Answers.json(exchange.header("Cache-Control", "no-store"), 200, Objects.requireNonNull(sessionOf(exchange)));
     }
 
-    private @Nullable Session sessionOf(Exchange exchange) {
+    private @Nullable SessionInfo sessionOf(Exchange exchange) {
         String secret = exchange.header("Authorization") == null ? exchange.cookie(Sessions.COOKIE) : null;
         return exchange.caller() instanceof Caller.Staff staff ? session(staff, secret) : null;
     }
 
-    private Session session(Caller.Staff staff, @Nullable String secret) {
-        return new Session(
+    private SessionInfo session(Caller.Staff staff, @Nullable String secret) {
+        return new SessionInfo(
                 staff instanceof Caller.Credentialed credentialed
                         ? credentialed.operator().id()
                         : null,
@@ -112,9 +112,9 @@ final class SessionRoutes {
     /** Answers anybody, so that a look at the page is no refusal in the audit chain. */
     void offer(Exchange exchange) {
         exchange.header("Cache-Control", "no-store");
-        ProviderOffer provider = people.provider().map(this::offer).orElse(null);
+        IdentityProviderInfo provider = people.provider().map(this::offer).orElse(null);
         if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
-            Answers.json(exchange, 200, new SignInOffer(sessionOf(exchange), provider, null));
+            Answers.json(exchange, 200, new SignInOptions(sessionOf(exchange), provider, null));
             return;
         }
         Attempt attempt = attempt(exchange, Sessions.newSecret());
@@ -123,11 +123,11 @@ final class SessionRoutes {
                 exchange,
                 CompletableFuture.supplyAsync(() -> people.authorization(attempt), people.threads()),
                 200,
-                page -> new SignInOffer(null, provider, page.toString()));
+                page -> new SignInOptions(null, provider, page.toString()));
     }
 
-    private ProviderOffer offer(IdentityProvider provider) {
-        return new ProviderOffer(
+    private IdentityProviderInfo offer(IdentityProvider provider) {
+        return new IdentityProviderInfo(
                 provider.issuer(),
                 provider.client(),
                 provider.scopes(),
@@ -151,8 +151,8 @@ final class SessionRoutes {
     }
 
     void redeem(Exchange exchange) {
-        SignInCode body = Answers.body(exchange, SignInCode.class);
-        CompletableFuture<Session> opened = CompletableFuture.supplyAsync(
+        SignInRequest body = Answers.body(exchange, SignInRequest.class);
+        CompletableFuture<SessionInfo> opened = CompletableFuture.supplyAsync(
                 () -> begin(exchange, body.state() == null ? ofLink(body) : ofProvider(exchange, body)),
                 body.state() == null ? Runnable::run : people.threads());
         answers.later(
@@ -166,12 +166,12 @@ final class SessionRoutes {
                 session -> session);
     }
 
-    private Sessions.Holder ofLink(SignInCode body) {
+    private Sessions.Holder ofLink(SignInRequest body) {
         return sessions.redeem(body.code())
                 .orElseThrow(() -> refused("this link was used or has expired; 'fabric operator login' makes another"));
     }
 
-    private Sessions.Holder ofProvider(Exchange exchange, SignInCode body) {
+    private Sessions.Holder ofProvider(Exchange exchange, SignInRequest body) {
         String secret = exchange.cookie(ATTEMPT);
         Attempt attempt = secret == null ? null : attempt(exchange, secret);
         if (attempt == null

@@ -5,8 +5,8 @@ import io.wgfabric.api.SigningKeyGenerations;
 import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.Bodies.Retirement;
-import io.wgfabric.core.wire.SigningKeyRow;
+import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
+import io.wgfabric.core.wire.SigningKeyInfo;
 import java.util.Arrays;
 import java.util.Comparator;
 
@@ -44,13 +44,13 @@ final class SigningKeyRoutes {
                 keys -> row(key, keys));
     }
 
-    private SigningKeyRow row(SigningKeyType key, SigningKeyGenerations keys) {
+    private SigningKeyInfo row(SigningKeyType key, SigningKeyGenerations keys) {
         return rowOf(key, keys, core.fabric().view(), core.presence());
     }
 
     void retire(Exchange exchange) {
         SigningKeyType key = key(exchange);
-        Integer generation = Answers.body(exchange, Retirement.class).generation();
+        Integer generation = Answers.body(exchange, RetireKeyRequest.class).generation();
         if (generation == null) {
             throw Answers.invalid("'generation' of the old key is missing; GET /v1/signing-keys lists it as 'oldest'");
         }
@@ -69,11 +69,11 @@ final class SigningKeyRoutes {
         }
     }
 
-    private static SigningKeyRow rowOf(
+    private static SigningKeyInfo rowOf(
             SigningKeyType key, SigningKeyGenerations keys, FabricView view, PresenceTracker presence) {
         Integer behind = key == SigningKeyType.AUTHORITY ? behind(keys.used(), view, presence) : null;
         String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
-        return new SigningKeyRow(key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), behind);
+        return new SigningKeyInfo(key.text(), state, keys.oldest(), keys.used(), keys.newest(), keys.since(), behind);
     }
 
     /**

@@ -16,17 +16,17 @@ import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.AuditChain;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.core.wire.ApiResponses.HealthResponse;
+import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
+import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.ClusterTimeInfo;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.core.wire.Replies.AuditPage;
-import io.wgfabric.core.wire.Replies.Health;
-import io.wgfabric.core.wire.Replies.Rotated;
-import io.wgfabric.core.wire.Replies.TimeChanged;
-import io.wgfabric.core.wire.StatusAnswer;
-import io.wgfabric.core.wire.StatusAnswer.ManagerRef;
-import io.wgfabric.core.wire.StatusAnswer.ManagerRow;
-import io.wgfabric.core.wire.StatusAnswer.RaftRow;
-import io.wgfabric.core.wire.TimeRow;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.core.wire.StatusResponse.ManagerRef;
+import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -74,13 +74,13 @@ final class StatusRoutes {
         return core.fabric().log().status();
     }
 
-    private StatusAnswer answer(Answers.Read read, boolean exact) {
+    private StatusResponse answer(Answers.Read read, boolean exact) {
         FabricView view = read.view();
         Digest digest = exact ? Digest.of(view) : digest(view);
         LogStatus log = log();
         Cluster cluster = view.cluster()
                 .orElseThrow(() -> new ProblemException(503, ProblemType.UNAVAILABLE, "there is no cluster yet"));
-        return new StatusAnswer(
+        return new StatusResponse(
                 cluster.id(),
                 view.node(core.self())
                         .map(StatusRoutes::ref)
@@ -104,10 +104,10 @@ final class StatusRoutes {
                 counts(view),
                 view.tokens().size(),
                 cluster.pools(),
-                new RaftRow(
+                new RaftInfo(
                         log.role().name().toLowerCase(Locale.ROOT), log.term(), log.commitIndex(), log.appliedIndex()),
                 time(view, core.fabric().clock()),
-                Version.text());
+                BuildVersion.text());
     }
 
     private static ManagerRef ref(Node node) {
@@ -126,8 +126,8 @@ final class StatusRoutes {
                 .flatMap(id -> view.node(new NodeId(id)));
     }
 
-    private ManagerRow row(Node node, LogStatus log) {
-        return new ManagerRow(
+    private ManagerInfo row(Node node, LogStatus log) {
+        return new ManagerInfo(
                 node.id(),
                 node.name(),
                 role(node, log),
@@ -196,7 +196,7 @@ final class StatusRoutes {
                 exchange,
                 core.sealing().rotate(exchange.caller().actor(), Answers.requestId(exchange)),
                 200,
-                sealing -> new Rotated(
+                sealing -> new SealingKeyRotationResponse(
                         sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
     }
 
@@ -230,9 +230,9 @@ final class StatusRoutes {
                         .orElseThrow());
     }
 
-    private TimeChanged changed(Event.TimeSet set) {
+    private SetTimeResponse changed(Event.TimeSet set) {
         FabricView view = core.fabric().view();
-        return new TimeChanged(
+        return new SetTimeResponse(
                 set.before(),
                 set.now(),
                 set.letIn().stream()
@@ -289,13 +289,13 @@ final class StatusRoutes {
         if (!ok) {
             throw new ProblemException(503, ProblemType.UNAVAILABLE, otherwise);
         }
-        Answers.json(exchange, 200, new Health("ok"));
+        Answers.json(exchange, 200, new HealthResponse("ok"));
     }
 
-    private static TimeRow time(FabricView view, ClusterClock clock) {
+    private static ClusterTimeInfo time(FabricView view, ClusterClock clock) {
         Instant agreed = clock.clusterTime().orElse(null);
         Duration offset = clock.skew().orElse(null);
-        return new TimeRow(
+        return new ClusterTimeInfo(
                 view.time(), agreed, offset == null ? null : offset.toMillis(), trouble(view, agreed, offset));
     }
 

@@ -10,8 +10,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.Token;
 import io.wgfabric.api.TokenId;
 import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.wire.NewToken;
-import io.wgfabric.core.wire.TokenRow;
+import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.devices.Qr;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,7 +30,7 @@ final class TokenRoutes {
     void create(Exchange exchange) {
         Actor actor = exchange.caller().actor();
         RequestId request = Answers.requestId(exchange);
-        NewToken wish = Answers.body(exchange, NewToken.class);
+        CreateTokenRequest wish = Answers.body(exchange, CreateTokenRequest.class);
         TokenIssuer issuer = core.tokens();
         exchange.header("Cache-Control", "no-store");
         CompletionStage<?> ready = Role.DEVICE.text().equals(wish.role())
@@ -40,12 +40,12 @@ final class TokenRoutes {
     }
 
     /** Returns the answer for a new token. A device runs no command, so its user gets a link to this manager's page. */
-    private TokenRow.TokenCreated created(TokenIssuer.IssuedToken issued) {
+    private TokenInfo.CreateTokenResponse created(TokenIssuer.IssuedToken issued) {
         if (issued.token().role() != Role.DEVICE) {
-            return TokenRow.TokenCreated.of(row(issued.token()), issued.text());
+            return TokenInfo.CreateTokenResponse.of(row(issued.token()), issued.text());
         }
         String link = "https://" + core.api() + UiFiles.PATH + "#join=" + issued.text();
-        return new TokenRow.TokenCreated(
+        return new TokenInfo.CreateTokenResponse(
                 row(issued.token()),
                 issued.text(),
                 link,
@@ -69,7 +69,7 @@ final class TokenRoutes {
         answers.laterRead(
                 exchange,
                 answers.newest(),
-                read -> row(find(read.view(), id)).withLineage(read.view(), read.staleMark()));
+                read -> row(find(read.view(), id)).withJoinedNodes(read.view(), read.staleMark()));
     }
 
     void revoke(Exchange exchange) {
@@ -91,8 +91,8 @@ final class TokenRoutes {
                 });
     }
 
-    private TokenRow row(Token token) {
-        return TokenRow.of(token, core.fabric().time());
+    private TokenInfo row(Token token) {
+        return TokenInfo.of(token, core.fabric().time());
     }
 
     private static Token find(FabricView view, TokenId id) {

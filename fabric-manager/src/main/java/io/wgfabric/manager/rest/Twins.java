@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.NodeId;
-import io.wgfabric.core.wire.NodeRow;
+import io.wgfabric.core.wire.NodeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -84,7 +84,7 @@ final class Twins {
                 pair.now().from().compareTo(other.from()) < 0 ? pair.now().from() : other.from();
         String second =
                 first.equals(pair.now().from()) ? other.from() : pair.now().from();
-        return Optional.of(NodeRow.Status.TWICE + ", " + first + " and " + second
+        return Optional.of(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX + ", " + first + " and " + second
                 + ", as a copied machine does: on the copy remove the folder of the node, and join again");
     }
 }

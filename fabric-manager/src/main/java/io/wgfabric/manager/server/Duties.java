@@ -14,8 +14,8 @@ import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.Version;
 import io.wgfabric.manager.rest.Core;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -195,7 +195,7 @@ final class Duties implements AutoCloseable {
                                 newest.epoch(),
                                 newest.revision(),
                                 newest.revision(),
-                                Version.text(),
+                                BuildVersion.text(),
                                 Heartbeat.NO_TUNNEL,
                                 0,
                                 null,

@@ -14,7 +14,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.JoinResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -82,7 +82,7 @@ final class Launch {
             key = SealingKeyFile.joining(keyFile, environment.passphrase());
             folder.madeKey(keyFile);
             reachable = place.withKey(key.managerKey().publicKey());
-            JoinAnswer answer =
+            JoinResponse answer =
                     Join.join(folder.node(), plan(settings, token, managers, reachable), environment.progress());
             Bytes sealingKey = answer.sealingKey();
             if (sealingKey == null) {

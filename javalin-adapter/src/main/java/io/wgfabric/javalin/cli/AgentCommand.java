@@ -5,7 +5,7 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.javalin.cli.PeerCommand.Place;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -152,7 +152,7 @@ abstract class AgentCommand implements Callable<Integer> {
             log.apply();
             NodeStore store = place.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            JoinAnswer answer = Join.join(
+            JoinResponse answer = Join.join(
                     store,
                     new Join.Plan(
                             token,
@@ -173,7 +173,7 @@ abstract class AgentCommand implements Callable<Integer> {
                     : agent.serve(store, List.of(), answer.node().ephemeral(), out);
         }
 
-        private String joined(JoinAnswer answer) {
+        private String joined(JoinResponse answer) {
             String name = answer.node().name().text();
             return "Joined cluster " + answer.cluster() + " as " + name + " with "
                     + answer.node().addresses().stream().map(Address::toString).collect(Collectors.joining(" and "))

@@ -4,7 +4,7 @@ import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -163,7 +163,7 @@ final class ApplyCommand extends Inquiry {
     }
 
     /** A token that cannot be stored is revoked: the next plan would take it for one that somebody has. */
-    private Path createToken(NewToken wish) throws IOException {
+    private Path createToken(CreateTokenRequest wish) throws IOException {
         JsonNode created = managers.call("POST", "/v1/tokens", wish);
         TokenId id = new TokenId(created.path("id").asString());
         Path out = Objects.requireNonNull(secrets).resolve(id + ".token");

@@ -10,8 +10,8 @@ import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Bodies;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.javalin.cli.ClusterFile.Mesh;
 import io.wgfabric.javalin.cli.ClusterFile.Names;
 import io.wgfabric.javalin.cli.ClusterFile.NodeSettings;
@@ -46,7 +46,7 @@ final class ApplyPlan {
             String path,
             @Nullable Object body) implements Step {}
 
-    record MakeToken(String text, NewToken wish) implements Step {}
+    record MakeToken(String text, CreateTokenRequest wish) implements Step {}
 
     record MakeOperator(String text, String name, Operator.AccessLevel access) implements Step {}
 
@@ -93,7 +93,7 @@ final class ApplyPlan {
         wanted.stream()
                 .distinct()
                 .filter(pool -> !live.pools.contains(pool))
-                .forEach(pool -> ask("+ pool " + pool, "POST", "/v1/ipam/pools", new Bodies.NewPool(pool)));
+                .forEach(pool -> ask("+ pool " + pool, "POST", "/v1/ipam/pools", new ApiRequests.AddPoolRequest(pool)));
         live.pools.stream()
                 .filter(pool -> !wanted.contains(pool))
                 .forEach(pool -> notes.add("pool " + pool + " stays, since no pool is ever removed"));
@@ -115,7 +115,7 @@ final class ApplyPlan {
                         "+ reservation " + address + " for " + name,
                         "POST",
                         "/v1/ipam/reservations",
-                        new Bodies.NewReservation(address, new NodeName(name))));
+                        new ApiRequests.ReserveAddressRequest(address, new NodeName(name))));
     }
 
     /** Passes on each item of {@code all} that {@code others} does not have under the same name. */
@@ -141,7 +141,7 @@ final class ApplyPlan {
     private void tags(String name, NodeSettings wanted) {
         SortedSet<String> tags = orEmpty(wanted.tags());
         if (!tags.equals(LiveCluster.tags(node(name)))) {
-            change(name, "tags " + tags, "/tags", new Bodies.Tags(tags));
+            change(name, "tags " + tags, "/tags", new ApiRequests.SetTagsRequest(tags));
         }
     }
 
@@ -156,7 +156,7 @@ final class ApplyPlan {
         if (hub && !manager && Collections.disjoint(LiveCluster.networks(node, "offeredRoutes"), live.pools)) {
             notes.add("node " + name + " is no hub before 'fabric peer offer hub' is run there");
         } else {
-            change(name, hub ? "hub" : "no hub", "/hub", new Bodies.HubOrNot(hub));
+            change(name, hub ? "hub" : "no hub", "/hub", new ApiRequests.SetHubRequest(hub));
         }
     }
 
@@ -168,7 +168,7 @@ final class ApplyPlan {
                             + (wanted.rotateEvery() == null ? "when asked for" : "every " + wanted.rotateEvery()),
                     "PUT",
                     "/v1/mesh",
-                    new Bodies.NewPolicy(wanted.topology(), ClusterFile.seconds(wanted.rotateEvery())));
+                    new ApiRequests.MeshSettingsRequest(wanted.topology(), ClusterFile.seconds(wanted.rotateEvery())));
         }
         if (!Objects.equals(wanted.presharedKeys(), live.mesh.presharedKeys())) {
             boolean on = wanted.presharedKeys() != null;
@@ -176,7 +176,7 @@ final class ApplyPlan {
                     "~ mesh: pre-shared keys " + (on ? "on" : "off"),
                     "PUT",
                     "/v1/mesh/preshared-keys",
-                    new Bodies.OnOrOff(on));
+                    new ApiRequests.SetPresharedKeysRequest(on));
         }
     }
 
@@ -196,11 +196,11 @@ final class ApplyPlan {
             }
             List<Prefix> kept = all.stream().filter(approved::contains).toList();
             if (kept.size() < approved.size()) {
-                change(name, "routes " + kept, "/routes", new Bodies.Networks(kept));
+                change(name, "routes " + kept, "/routes", new ApiRequests.SetRoutesRequest(kept));
             }
             if (kept.size() < all.size()) {
                 String path = wanted.sameSite() == null ? "/routes" : "/routes?same-site=true";
-                taken.add(() -> change(name, "routes " + all, path, new Bodies.Networks(all)));
+                taken.add(() -> change(name, "routes " + all, path, new ApiRequests.SetRoutesRequest(all)));
             }
         });
         taken.forEach(Runnable::run);
@@ -208,7 +208,11 @@ final class ApplyPlan {
 
     private void dns(Names wanted) {
         if (!wanted.domain().equals(live.dns.domain())) {
-            ask("~ domain " + wanted.domain(), "PUT", "/v1/dns/domain", new Bodies.NewDomain(wanted.domain()));
+            ask(
+                    "~ domain " + wanted.domain(),
+                    "PUT",
+                    "/v1/dns/domain",
+                    new ApiRequests.SetDomainRequest(wanted.domain()));
         }
         SortedMap<String, SortedSet<String>> records = orEmpty(wanted.records());
         Map<String, SortedSet<String>> kept = new TreeMap<>();
@@ -242,7 +246,7 @@ final class ApplyPlan {
                     "+ record " + name + " " + target,
                     "POST",
                     "/v1/dns/records",
-                    new Bodies.NewRecord(new NodeName(name), target));
+                    new ApiRequests.AddDnsRecordRequest(new NodeName(name), target));
         }
     }
 

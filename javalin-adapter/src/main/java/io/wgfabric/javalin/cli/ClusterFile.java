@@ -12,8 +12,8 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.wire.Bodies.ProviderSettings;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import tools.jackson.databind.node.StringNode;
  * @param tokens the tokens that admit now
  * @param operators the role of each operator, by his name
  * @param policy {@link #NONE}, or an {@link AccessPolicy}
- * @param signIn {@link #NONE}, or {@link ProviderSettings}
+ * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
  */
 record ClusterFile(
         @Nullable List<Prefix> pools,
@@ -154,8 +154,8 @@ record ClusterFile(
             grace = exact(grace);
         }
 
-        NewToken wish() {
-            return new NewToken(
+        CreateTokenRequest wish() {
+            return new CreateTokenRequest(
                     Role.parse(role).text(),
                     seconds(ttl),
                     uses,
@@ -182,7 +182,7 @@ record ClusterFile(
         if (tree.has("signIn") && !tree.get("signIn").equals(NONE)) {
             tree.set(
                     "signIn",
-                    tree(ProviderSettings.of(Yaml.as(tree.get("signIn"), ProviderSettings.class, file)
+                    tree(IdentityProviderSettings.of(Yaml.as(tree.get("signIn"), IdentityProviderSettings.class, file)
                             .provider())));
         }
         return Yaml.as(tree, ClusterFile.class, file);

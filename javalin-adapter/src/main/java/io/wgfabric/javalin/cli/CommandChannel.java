@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.URL;
@@ -57,7 +57,7 @@ final class CommandChannel implements AutoCloseable {
     static String build() {
         URL jar = CommandChannel.class.getProtectionDomain().getCodeSource().getLocation();
         // Java 25 has no path for the classes of an archive whose folder was moved.
-        return jar == null ? Version.text() : jar.getPath();
+        return jar == null ? BuildVersion.text() : jar.getPath();
     }
 
     @SuppressWarnings("EnumOrdinal") // both ends are one build

@@ -9,12 +9,12 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.wire.Devices.DeviceAdded;
-import io.wgfabric.core.wire.Devices.DeviceConfig;
-import io.wgfabric.core.wire.Devices.DeviceImport;
-import io.wgfabric.core.wire.Devices.GatewayList;
-import io.wgfabric.core.wire.Devices.NewDevice;
-import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceFiles;
 import io.wgfabric.manager.devices.DeviceFiles.Platform;
 import io.wgfabric.manager.devices.Qr;
@@ -112,7 +112,7 @@ final class DeviceCommand {
             }
             List<Path> paths = paths();
             PrivateKey made = PrivateKey.generate(new SecureRandom());
-            NewDevice wish = new NewDevice(
+            AddDeviceRequest wish = new AddDeviceRequest(
                     new NodeName(name),
                     publicKey == null ? made.publicKey() : PublicKey.parse(publicKey),
                     tags,
@@ -120,7 +120,7 @@ final class DeviceCommand {
                     sameSite,
                     ttl == null ? null : ttl.toSeconds(),
                     exit);
-            DeviceConfig config = read(managers.call("POST", "/v1/devices", wish), DeviceAdded.class)
+            DeviceConfig config = read(managers.call("POST", "/v1/devices", wish), AddDeviceResponse.class)
                     .config();
             List<String> texts = new DeviceFiles(config, publicKey == null ? made : null).texts(platform);
             for (int i = 0; i < paths.size(); i++) {
@@ -283,7 +283,8 @@ final class DeviceCommand {
                     : managers.call(
                             "PUT",
                             "/v1/gateways",
-                            new NewGateways(nodes == null ? null : NodeCommand.networks(nodes), host, port, newKey));
+                            new SetGatewaysRequest(
+                                    nodes == null ? null : NodeCommand.networks(nodes), host, port, newKey));
             printer.print(now, () -> text(now));
             return 0;
         }
@@ -353,8 +354,8 @@ final class DeviceCommand {
             return managers.call(
                     "POST",
                     "/v1/devices/import",
-                    new DeviceImport(
-                            new NewGateways(nodes, host, server.port(), null),
+                    new DeviceImportRequest(
+                            new SetGatewaysRequest(nodes, host, server.port(), null),
                             server.privateKey(),
                             server.pools(),
                             server.addresses(),

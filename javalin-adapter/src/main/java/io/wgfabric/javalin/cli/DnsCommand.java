@@ -7,7 +7,7 @@ import io.wgfabric.api.DnsRecord;
 import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeName;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +89,7 @@ final class DnsCommand {
                 throw new IllegalArgumentException(
                         target + " makes a record of type " + record.type() + ", not " + type);
             }
-            JsonNode dns = call("POST", "/records", new Bodies.NewRecord(record.name(), target));
+            JsonNode dns = call("POST", "/records", new ApiRequests.AddDnsRecordRequest(record.name(), target));
             printer.print(dns, () -> full(name, dns) + " is " + target + " on all nodes.\n");
             return 0;
         }
@@ -130,7 +130,7 @@ final class DnsCommand {
         public Integer call() throws IOException {
             JsonNode dns = domain.isEmpty()
                     ? call("GET", "", null)
-                    : call("PUT", "/domain", new Bodies.NewDomain(domain.get(0)));
+                    : call("PUT", "/domain", new ApiRequests.SetDomainRequest(domain.get(0)));
             printer.print(dns, () -> dns.path("domain").asString() + "\n");
             return 0;
         }

@@ -5,7 +5,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +99,7 @@ final class IpamCommand {
         @Override
         public Integer call() throws IOException {
             NodeName node = new NodeName(name);
-            JsonNode row = call("POST", "reservations", new Bodies.NewReservation(address, node));
+            JsonNode row = call("POST", "reservations", new ApiRequests.ReserveAddressRequest(address, node));
             printer.print(row, () -> "Address " + address + " is reserved for node " + node + ".\n");
             return 0;
         }
@@ -140,7 +140,7 @@ final class IpamCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode added = call("POST", "pools", new Bodies.NewPool(pool));
+            JsonNode added = call("POST", "pools", new ApiRequests.AddPoolRequest(pool));
             printer.print(
                     added,
                     () -> "Pool " + pool + " is added; it has "

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.SigningKeyType;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.time.Instant;
 import picocli.CommandLine.Command;
@@ -96,8 +96,8 @@ final class KeyCommand {
                                 + "; wait until 'fabric key list' shows 0 of them, or repeat this with --yes");
             }
             confirmation.require("Believe nothing any more that the old " + key.text() + " key signed?");
-            JsonNode row =
-                    managers.call("POST", "/v1/signing-keys/" + key.text() + "/retire", new Bodies.Retirement(old));
+            JsonNode row = managers.call(
+                    "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(old));
             printer.print(row, () -> "Only key " + row.path("used").asInt() + " is believed.\n");
             return 0;
         }

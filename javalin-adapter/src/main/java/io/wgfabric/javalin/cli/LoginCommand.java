@@ -8,9 +8,9 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.Replies;
-import io.wgfabric.core.wire.Replies.ProviderOffer;
-import io.wgfabric.core.wire.Replies.SignInOffer;
+import io.wgfabric.core.wire.ApiResponses;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
+import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.manager.devices.Qr;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.server.Access;
@@ -89,15 +89,15 @@ final class LoginCommand implements Callable<Integer> {
         Path file = contexts.placeOfPerson(context);
         PinnedTrustManager trust =
                 new PinnedTrustManager(cluster, Bytes.parseHex(parts.group(2)), InstantSource.system());
-        ProviderOffer offer = offer(new ControlClient(TlsContexts.context(trust), places.texts(), null));
+        IdentityProviderInfo offer = offer(new ControlClient(TlsContexts.context(trust), places.texts(), null));
         Bytes authority = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
         signIn(new OperatorFile(cluster, places.texts(), authority, ""), offer, file);
         contexts.use(context);
     }
 
-    private static ProviderOffer offer(ControlClient client) throws IOException {
-        ProviderOffer offer =
-                client.call("GET", "/v1/sign-in", null, SignInOffer.class).provider();
+    private static IdentityProviderInfo offer(ControlClient client) throws IOException {
+        IdentityProviderInfo offer =
+                client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
         if (offer == null) {
             throw new IOException("this cluster has no identity provider; ask an admin for an operator's file");
         }
@@ -105,7 +105,8 @@ final class LoginCommand implements Callable<Integer> {
     }
 
     /** The file is written only once a manager has accepted the person. */
-    private void signIn(OperatorFile cluster, ProviderOffer offer, Path file) throws IOException, InterruptedException {
+    private void signIn(OperatorFile cluster, IdentityProviderInfo offer, Path file)
+            throws IOException, InterruptedException {
         OpenIdClient.Tokens tokens = OpenIdClient.discover(offer.issuer(), offer.client())
                 .signInDevice(
                         offer.scopes(),
@@ -117,7 +118,8 @@ final class LoginCommand implements Callable<Integer> {
                 cluster.authority(),
                 tokens.id(),
                 OperatorFile.SignIn.of(offer.issuer(), offer.client(), tokens.refresh(), offer.recheckSeconds()));
-        Replies.Session session = Access.operator(signedIn).call("GET", "/v1/session", null, Replies.Session.class);
+        ApiResponses.SessionInfo session =
+                Access.operator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
         printer.printValue(
                 session, () -> "Signed in as " + session.name() + ", with access " + session.access() + ".\n");

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Topology;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -108,7 +108,8 @@ final class MeshCommand {
         @Override
         public Integer call() throws IOException {
             boolean policy = topology != null || rotateEvery != null;
-            Bodies.OnOrOff preshared = presharedKeys == null ? null : new Bodies.OnOrOff(presharedKeys == Switch.ON);
+            ApiRequests.SetPresharedKeysRequest preshared =
+                    presharedKeys == null ? null : new ApiRequests.SetPresharedKeysRequest(presharedKeys == Switch.ON);
             if (policy && preshared != null) {
                 var unused = setPolicy();
             }
@@ -122,7 +123,8 @@ final class MeshCommand {
             String wanted = topology == null ? before.path("topology").asString() : topology.text();
             JsonNode age = before.path("rotateEverySeconds");
             long seconds = rotateEvery == null ? age.asLong(0) : rotateEvery.toSeconds();
-            return managers.call("PUT", PATH, new Bodies.NewPolicy(wanted, seconds > 0 ? seconds : null));
+            return managers.call(
+                    "PUT", PATH, new ApiRequests.MeshSettingsRequest(wanted, seconds > 0 ? seconds : null));
         }
     }
 

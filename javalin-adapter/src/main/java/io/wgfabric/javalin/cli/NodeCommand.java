@@ -4,7 +4,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -157,7 +157,8 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            Bodies.Reason body = new Bodies.Reason(reason, period == null ? null : period.toSeconds());
+            ApiRequests.QuarantineRequest body =
+                    new ApiRequests.QuarantineRequest(reason, period == null ? null : period.toSeconds());
             JsonNode row = call("POST", node, "/quarantine", body);
             String until =
                     period == null ? "" : " until " + row.path("statusUntil").asString();
@@ -265,7 +266,7 @@ final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             NodeName wanted = new NodeName(name);
-            JsonNode row = call("PUT", node, "/name", new Bodies.NewName(wanted));
+            JsonNode row = call("PUT", node, "/name", new ApiRequests.RenameNodeRequest(wanted));
             printer.print(row, () -> "Node " + node + " is named " + wanted + " now.\n");
             return 0;
         }
@@ -317,7 +318,7 @@ final class NodeCommand {
                                 + " a tag, and -TAG to take away one that it has");
                     }
                 }
-                row = call("PUT", node, "/tags", new Bodies.Tags(tags));
+                row = call("PUT", node, "/tags", new ApiRequests.SetTagsRequest(tags));
             }
             JsonNode now = row;
             printer.print(now, () -> "Node " + name(now) + " has the tags " + Cells.joined(now.path("tags")) + ".\n");
@@ -340,7 +341,7 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("PUT", node, "/hub", new Bodies.HubOrNot(!off));
+            JsonNode row = call("PUT", node, "/hub", new ApiRequests.SetHubRequest(!off));
             printer.print(row, () -> "Node " + name(row) + (off ? " is no hub.\n" : " is a hub.\n"));
             return 0;
         }
@@ -380,7 +381,7 @@ final class NodeCommand {
                             "PUT",
                             node,
                             "/routes?same-site=" + sameSite,
-                            new Bodies.Networks(networks(approved).stream()
+                            new ApiRequests.SetRoutesRequest(networks(approved).stream()
                                     .map(Prefix::parse)
                                     .toList()));
             printer.print(row, () -> routes(row));

@@ -6,8 +6,8 @@ import io.wgfabric.agent.AtomicFiles;
 import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.wire.Bodies;
-import io.wgfabric.core.wire.OperatorCreated;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +81,7 @@ final class OperatorCommand {
                 throw new IOException(out + " exists already; name another file");
             }
             Made made = create(managers, name, access, out);
-            OperatorCreated created = made.operator();
+            CreateOperatorResponse created = made.operator();
             ObjectNode shown = JsonNodeFactory.instance.objectNode();
             shown.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
             String what = "Operator " + created.name() + " (" + created.id() + ") has access " + created.access();
@@ -103,7 +103,7 @@ final class OperatorCommand {
         }
     }
 
-    record Made(OperatorCreated operator, OperatorFile file) {}
+    record Made(CreateOperatorResponse operator, OperatorFile file) {}
 
     /**
      * Makes an operator. If his file cannot be written he is revoked, so that no credential stays valid that nobody has.
@@ -112,9 +112,10 @@ final class OperatorCommand {
      */
     static Made create(ClientOptions managers, String name, AccessLevel access, @Nullable Path out) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
-        Bodies.NewOperator body = new Bodies.NewOperator(credential.id(), name, access.text(), credential.hash());
-        OperatorCreated created =
-                Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), OperatorCreated.class);
+        ApiRequests.CreateOperatorRequest body =
+                new ApiRequests.CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
+        CreateOperatorResponse created =
+                Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), CreateOperatorResponse.class);
         OperatorFile file =
                 new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
         try {

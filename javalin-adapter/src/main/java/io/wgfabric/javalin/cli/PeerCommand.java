@@ -9,7 +9,7 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.server.Access;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -259,8 +259,8 @@ final class PeerCommand {
             if (!withdraw && !offered.isEmpty()) {
                 requireAllApproved(store, identity, offered);
             }
-            Bodies.Networks body =
-                    new Bodies.Networks(offered.stream().map(Prefix::parse).toList());
+            ApiRequests.SetRoutesRequest body = new ApiRequests.SetRoutesRequest(
+                    offered.stream().map(Prefix::parse).toList());
             NodeClients.of(store).call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
             store.host().saveOffered(body.networks());
             if (offered.isEmpty()) {

@@ -8,8 +8,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
-import io.wgfabric.core.wire.NewToken;
-import io.wgfabric.core.wire.TokenRow;
+import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.Access;
 import io.wgfabric.manager.server.AgentMesh;
@@ -247,12 +247,12 @@ final class ServerCommand {
             IssuedToken manager = issue(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
             out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
             out.println();
-            out.println("    " + TokenRow.joinCommand(Role.PEER, peer.text()));
+            out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
             out.println();
             out.println("Add a manager, up to " + manager.token().uses() + " until "
                     + manager.token().expires() + "; two more let any one fail:");
             out.println();
-            out.println("    " + TokenRow.joinCommand(Role.MGMT, manager.text()));
+            out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
         }
 
         private static IssuedToken issue(FabricServer server, Role role, int uses) {
@@ -260,7 +260,7 @@ final class ServerCommand {
                     .issue(
                             Actor.system("init"),
                             new RequestId(UUID.randomUUID().toString()),
-                            NewToken.of(role, FIRST_TTL, uses))
+                            CreateTokenRequest.of(role, FIRST_TTL, uses))
                     .toCompletableFuture()
                     .join();
         }

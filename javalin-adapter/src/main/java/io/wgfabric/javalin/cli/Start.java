@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.Preload;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.javalin.cli.CommandChannel.Frame;
 import io.wgfabric.javalin.cli.CommandChannel.Kind;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Start {
     }
 
     static String version() {
-        return "fabric " + Version.text();
+        return "fabric " + BuildVersion.text();
     }
 
     /** Returns the exit status of a command that the node of this machine has run, or {@link #NOT_TAKEN}. */

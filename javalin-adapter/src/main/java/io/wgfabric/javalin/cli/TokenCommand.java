@@ -4,7 +4,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.devices.Qr;
 import java.io.IOException;
 import java.time.Duration;
@@ -151,7 +151,7 @@ final class TokenCommand {
         @Override
         public Integer call() throws IOException {
             Long away = grace == null ? null : grace.toSeconds();
-            NewToken body = new NewToken(
+            CreateTokenRequest body = new CreateTokenRequest(
                     role.text(),
                     ttl.toSeconds(),
                     uses,

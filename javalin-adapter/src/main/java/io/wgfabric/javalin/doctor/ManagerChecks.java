@@ -6,7 +6,7 @@ import static io.wgfabric.javalin.doctor.Finding.warning;
 
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.wire.NodeRow;
+import io.wgfabric.core.wire.NodeInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -266,7 +266,7 @@ final class ManagerChecks {
         String cause = row.path("cause").asString("");
         return switch (row.path("status").asString("")) {
             case "online" ->
-                cause.startsWith(NodeRow.Status.TWICE)
+                cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
                         : ok("node", name + " is online");
             case "pending" -> warning("node", name + " waits for approval", "fabric node approve " + name);

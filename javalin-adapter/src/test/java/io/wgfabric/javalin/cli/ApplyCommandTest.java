@@ -19,7 +19,7 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.wire.Bodies;
+import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -98,7 +98,7 @@ class ApplyCommandTest {
                 .call(
                         "PUT",
                         "/v1/nodes/" + name + "/offered-routes",
-                        new Bodies.Networks(
+                        new ApiRequests.SetRoutesRequest(
                                 Stream.of(offered).map(Prefix::parse).toList()),
                         String.class);
     }

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -29,6 +29,6 @@ class CommandChannelTest {
         Method build = new Moved().define(CommandChannel.class).getDeclaredMethod("build");
         build.setAccessible(true);
 
-        assertEquals(Version.text(), build.invoke(null));
+        assertEquals(BuildVersion.text(), build.invoke(null));
     }
 }

@@ -16,8 +16,8 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.NewToken;
-import io.wgfabric.core.wire.Replies;
+import io.wgfabric.core.wire.ApiResponses;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.server.Access;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +109,8 @@ class DailyJobsTest {
             assertThat(page.locator("img.qr")).isVisible();
         });
         job("approve a node", () -> {
-            NewToken wish = NewToken.builder().needsApproval().build();
+            CreateTokenRequest wish =
+                    CreateTokenRequest.builder().needsApproval().build();
             fabric.nodes.join(
                     "gw-1",
                     fabric.managers
@@ -187,7 +188,7 @@ class DailyJobsTest {
             assertEquals(
                     "alice",
                     Access.operator(file.path())
-                            .call("GET", "/v1/session", null, Replies.Session.class)
+                            .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class)
                             .name());
         });
         job("back up", () -> {

@@ -9,9 +9,9 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.PairReport;
-import io.wgfabric.core.wire.Version;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -140,13 +140,13 @@ final class TestNodes implements AutoCloseable {
                 .filter(report ->
                         report.via() != null || (report.handshakeSeconds() != null && report.handshakeSeconds() <= 180))
                 .count();
-        Heartbeat.Traffic traffic = new Heartbeat.Traffic(
+        Heartbeat.TrafficStats traffic = new Heartbeat.TrafficStats(
                 newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
         return new Heartbeat(
                 1,
                 new Revision(1),
                 Revision.ZERO,
-                Version.text(),
+                BuildVersion.text(),
                 BACKEND,
                 live,
                 traffic,

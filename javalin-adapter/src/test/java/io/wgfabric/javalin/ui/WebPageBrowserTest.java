@@ -15,7 +15,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
-import io.wgfabric.core.wire.Replies;
+import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.manager.devices.Camera;
 import io.wgfabric.manager.server.Access;
 import java.io.ByteArrayInputStream;
@@ -203,7 +203,7 @@ class WebPageBrowserTest {
     @Test
     void linkOfTheLoginCommandSignsAPhoneIn() throws Exception {
         String link = Access.operator(fabric.admin())
-                .call("POST", "/v1/sign-in/links", null, Replies.SignInLink.class)
+                .call("POST", "/v1/sign-in/links", null, ApiResponses.SignInLink.class)
                 .link();
         Page phone = browser.page(Browser.Look.PHONE);
 

@@ -12,7 +12,7 @@ import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.core.wire.Devices.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -19,8 +19,8 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.CertificateAnswer;
 import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.CertificateResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.KeyPair;
@@ -70,7 +70,7 @@ class CertificateTest {
             assertEquals(200, reply.status(), reply.body());
 
             X509Certificate fresh = Certificates.decode(Json.mapper()
-                    .readValue(reply.body(), CertificateAnswer.class)
+                    .readValue(reply.body(), CertificateResponse.class)
                     .certificate());
             manager.clock.advance(LIFE.dividedBy(2).plusMinutes(1));
             assertEquals(
@@ -135,7 +135,7 @@ class CertificateTest {
             Reply reply = lapsed.ask("POST", path(node), request(node.pair()));
             assertEquals(200, reply.status(), reply.body());
             X509Certificate fresh = Certificates.decode(Json.mapper()
-                    .readValue(reply.body(), CertificateAnswer.class)
+                    .readValue(reply.body(), CertificateResponse.class)
                     .certificate());
             Client renewed = client(manager, node.pair(), fresh);
             assertEquals("node-pending", renewed.ask("GET", "/v1/netmap").slug());
@@ -227,7 +227,7 @@ class CertificateTest {
             Reply next = client(manager, pair, early).ask("POST", path(node), request(pair));
             assertEquals(200, next.status(), next.body());
             X509Certificate fresh = Certificates.decode(Json.mapper()
-                    .readValue(next.body(), CertificateAnswer.class)
+                    .readValue(next.body(), CertificateResponse.class)
                     .certificate());
             assertEquals(
                     200, client(manager, pair, fresh).ask("GET", "/v1/netmap").status());

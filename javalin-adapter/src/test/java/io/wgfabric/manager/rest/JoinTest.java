@@ -21,8 +21,8 @@ import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ class JoinTest {
     @Test
     void admittedPeerGetsACertificateAndAConfigurationThatVerify() throws Exception {
         LoneManager.Joined peer = manager.join("peer-1");
-        JoinAnswer answer = peer.answer();
+        JoinResponse answer = peer.answer();
 
         ClusterTrustManager anyNode = new ClusterTrustManager(
                 () -> TrustBundle.of(answer.authorities()), answer.cluster(), id -> true, manager.clock);
@@ -66,7 +66,7 @@ class JoinTest {
                 peer.id(),
                 anyNode.verify(Certificates.decode(answer.certificate())).node());
         Netmap netmap = new NetmapVerifier(answer.cluster(), manager.core.keyring()::trustBundle, manager.clock)
-                .verify(Objects.requireNonNull(answer.signed()), 1)
+                .verify(Objects.requireNonNull(answer.signedNetmap()), 1)
                 .netmap();
         assertTrue(netmap.member(peer.id()).isPresent());
         assertNull(answer.sealingKey());
@@ -74,7 +74,7 @@ class JoinTest {
 
     @Test
     void admittedManagerGetsTheSealingKeyAndTheOthersAddresses() throws Exception {
-        JoinAnswer answer = manager.join("m2", Role.MGMT).answer();
+        JoinResponse answer = manager.join("m2", Role.MGMT).answer();
 
         assertNotNull(answer.sealingKey());
         assertEquals(List.of("127.0.0.1:2"), answer.replication());
@@ -120,8 +120,8 @@ class JoinTest {
         TokenIssuer.IssuedToken token = manager.token(Role.PEER, 5);
         JoinRequest request = request(token.text(), Role.PEER);
 
-        JoinAnswer first = Json.mapper().readValue(join(request).body(), JoinAnswer.class);
-        JoinAnswer second = Json.mapper().readValue(join(request).body(), JoinAnswer.class);
+        JoinResponse first = Json.mapper().readValue(join(request).body(), JoinResponse.class);
+        JoinResponse second = Json.mapper().readValue(join(request).body(), JoinResponse.class);
 
         assertEquals(first.node().id(), second.node().id());
         assertEquals(1, used(token));

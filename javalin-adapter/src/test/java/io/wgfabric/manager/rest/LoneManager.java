@@ -42,9 +42,9 @@ import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.javalin.http.ConnectionLimits;
 import io.wgfabric.javalin.http.RestServer;
 import java.io.IOException;
@@ -86,7 +86,7 @@ final class LoneManager implements AutoCloseable {
     private final RestServer rest;
 
     /** A node that has joined, with its credentials. */
-    record Joined(NodeId id, String name, KeyPair pair, SSLContext tls, JoinAnswer answer) {}
+    record Joined(NodeId id, String name, KeyPair pair, SSLContext tls, JoinResponse answer) {}
 
     private LoneManager(AccessLevel access, Duration stall, int burst) {
         this(access, stall, burst, ConnectionLimits.DEFAULT);
@@ -256,7 +256,7 @@ final class LoneManager implements AutoCloseable {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        NewToken.of(role, Duration.ofHours(1), uses))
+                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join();
     }
@@ -310,7 +310,7 @@ final class LoneManager implements AutoCloseable {
         if (reply.status() != 200) {
             throw new IOException(reply.body());
         }
-        JoinAnswer answer = Json.mapper().readValue(reply.body(), JoinAnswer.class);
+        JoinResponse answer = Json.mapper().readValue(reply.body(), JoinResponse.class);
         SSLContext tls = TlsContexts.context(
                 pair.getPrivate(),
                 Certificates.decode(answer.certificate()),

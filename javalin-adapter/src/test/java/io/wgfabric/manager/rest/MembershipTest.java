@@ -12,7 +12,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.JoinResponse;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ class MembershipTest {
         KeyPair pair = KeyPairs.generateP256();
         Reply reply = manager.nobody().ask("POST", "/v1/join", LoneManager.request(token, Role.PEER, name, pair));
         assertEquals(200, reply.status(), reply.body());
-        JoinAnswer answer = Json.mapper().readValue(reply.body(), JoinAnswer.class);
+        JoinResponse answer = Json.mapper().readValue(reply.body(), JoinResponse.class);
         return new LoneManager.Joined(
                 answer.node().id(),
                 name,

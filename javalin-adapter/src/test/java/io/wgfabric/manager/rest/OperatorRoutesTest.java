@@ -146,7 +146,7 @@ class OperatorRoutesTest {
     @Test
     void heartbeatShowsInTheList() throws Exception {
         LoneManager.Joined peer = manager.join("peer");
-        Heartbeat.Traffic traffic = new Heartbeat.Traffic(2L, 119L, 1 << 20, 1 << 21);
+        Heartbeat.TrafficStats traffic = new Heartbeat.TrafficStats(2L, 119L, 1 << 20, 1 << 21);
         Heartbeat heartbeat =
                 new Heartbeat(1, new Revision(3), new Revision(2), "9.9", "kernel 1.0.0", 4, traffic, null);
 

@@ -10,9 +10,9 @@ import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
 import io.wgfabric.core.wire.PresharedKeyRequest;
-import io.wgfabric.core.wire.PresharedKeyRequest.Pair;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import io.wgfabric.core.wire.PresharedKeyResponse;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -45,28 +45,28 @@ class PresharedKeyRoutesTest {
         return manager.operator().ask("PUT", "/v1/mesh/preshared-keys", Map.of("on", on));
     }
 
-    private Reply ask(LoneManager.Joined node, List<Pair> pairs) throws Exception {
+    private Reply ask(LoneManager.Joined node, List<PeerPair> pairs) throws Exception {
         // The request is a map, since the record refuses a list that is too long.
         return manager.as(node).ask("POST", "/v1/nodes/" + node.id() + "/preshared-keys", Map.of("pairs", pairs));
     }
 
-    private List<Bytes> keys(LoneManager.Joined node, Pair... pairs) throws Exception {
+    private List<Bytes> keys(LoneManager.Joined node, PeerPair... pairs) throws Exception {
         Reply reply = ask(node, List.of(pairs));
         assertEquals(200, reply.status(), reply.body());
-        PresharedKeyAnswer answer = Json.mapper().readValue(reply.body(), PresharedKeyAnswer.class);
+        PresharedKeyResponse answer = Json.mapper().readValue(reply.body(), PresharedKeyResponse.class);
         answer.keys().forEach(given -> {
             assertEquals(32, given.key().length());
             assertFalse(answer.toString().contains(given.key().hex()), "not in words");
         });
-        return answer.keys().stream().map(PresharedKeyAnswer.Given::key).toList();
+        return answer.keys().stream().map(PresharedKeyResponse.IssuedKey::key).toList();
     }
 
-    private Pair seenFromOther() {
-        return new Pair(1, /* own= */ OTHER, one.id(), /* other= */ ONE);
+    private PeerPair seenFromOther() {
+        return new PeerPair(1, /* own= */ OTHER, one.id(), /* other= */ ONE);
     }
 
-    private Pair seenFromOne(int generation, PublicKey own) {
-        return new Pair(generation, own, other.id(), OTHER);
+    private PeerPair seenFromOne(int generation, PublicKey own) {
+        return new PeerPair(generation, own, other.id(), OTHER);
     }
 
     @Test
@@ -95,8 +95,8 @@ class PresharedKeyRoutesTest {
     void whatIsNotThereIsLeftOut() throws Exception {
         assertEquals(List.of(), keys(one, seenFromOne(1, ONE)));
         assertEquals(200, set(true).status());
-        Pair unknown = new Pair(1, ONE, NodeId.of(99), OTHER);
-        Pair itself = new Pair(1, ONE, one.id(), OTHER);
+        PeerPair unknown = new PeerPair(1, ONE, NodeId.of(99), OTHER);
+        PeerPair itself = new PeerPair(1, ONE, one.id(), OTHER);
         assertEquals(
                 1,
                 keys(one, seenFromOne(1, ONE), seenFromOne(2, ONE), seenFromOne(0, ONE), unknown, itself)
@@ -121,7 +121,7 @@ class PresharedKeyRoutesTest {
 
     @Test
     void tooManyAtOnceAreRefused() throws Exception {
-        List<Pair> most = Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST, seenFromOne(1, ONE));
+        List<PeerPair> most = Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST, seenFromOne(1, ONE));
         assertEquals(200, ask(one, most).status());
         assertEquals(
                 400,

@@ -19,7 +19,7 @@ import io.wgfabric.api.SigningKeyType;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.Devices.NewGateways;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -115,7 +115,8 @@ final class Requests {
                 .setGateways(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new NewGateways(List.of(node.text(), manager.core.self().text()), null, null, null))
+                        new SetGatewaysRequest(
+                                List.of(node.text(), manager.core.self().text()), null, null, null))
                 .toCompletableFuture()
                 .join();
     }

@@ -17,9 +17,9 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.security.Key;
 import java.security.PrivateKey;
@@ -87,7 +87,7 @@ class TokenFaultsTest {
         TokenIssuer.IssuedToken token = manager.token(Role.PEER, 1);
         JoinRequest first = request(token.text());
         NodeId node = Json.mapper()
-                .readValue(join(first).body(), JoinAnswer.class)
+                .readValue(join(first).body(), JoinResponse.class)
                 .node()
                 .id();
         assertEquals(204, manager.operator().ask("DELETE", "/v1/nodes/" + node).status());
@@ -108,7 +108,7 @@ class TokenFaultsTest {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        new NewToken("peer", null, 1, List.copyOf(tags), address, false, null, null, null))
+                        new CreateTokenRequest("peer", null, 1, List.copyOf(tags), address, false, null, null, null))
                 .toCompletableFuture()
                 .join();
         manager.join("taken");
@@ -116,7 +116,7 @@ class TokenFaultsTest {
         assertEquals("name-taken", refused.slug());
         assertEquals(0, now(token).used());
 
-        JoinAnswer answer = Json.mapper().readValue(join(token.text()).body(), JoinAnswer.class);
+        JoinResponse answer = Json.mapper().readValue(join(token.text()).body(), JoinResponse.class);
 
         Node node = view().node(answer.node().id()).orElseThrow();
         assertEquals(tags, node.tags());

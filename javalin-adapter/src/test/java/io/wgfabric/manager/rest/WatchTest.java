@@ -138,7 +138,7 @@ class WatchTest {
     /** Returns the query of a node that has the configuration of its join. */
     private String query(LoneManager.Joined node) {
         VerifiedNetmap got =
-                verifier().verify(Objects.requireNonNull(node.answer().signed()), 1);
+                verifier().verify(Objects.requireNonNull(node.answer().signedNetmap()), 1);
         return "?epoch=" + got.stateVersion().epoch() + "&revision="
                 + got.stateVersion().revision() + "&signer=" + got.signer();
     }
@@ -206,7 +206,7 @@ class WatchTest {
         manager.join("other");
         manager.join("third");
         try (Lines lines = new Lines(manager.as(peer), query(peer))) {
-            lines.have = verifier().verify(Objects.requireNonNull(peer.answer().signed()), 1);
+            lines.have = verifier().verify(Objects.requireNonNull(peer.answer().signedNetmap()), 1);
 
             Netmap netmap = lines.netmap();
             while (netmap.members().size() < 4) {

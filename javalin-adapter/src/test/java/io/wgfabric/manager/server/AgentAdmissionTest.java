@@ -17,7 +17,7 @@ import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.Tunnel;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.JoinAnswer;
+import io.wgfabric.core.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ class AgentAdmissionTest {
         return new NodeStore(root.resolve(name));
     }
 
-    private JoinAnswer join(String name, Map<String, Object> token) throws Exception {
+    private JoinResponse join(String name, Map<String, Object> token) throws Exception {
         String text = operator.call("POST", "/v1/tokens", token, JsonNode.class)
                 .path("token")
                 .asString();
@@ -114,7 +114,7 @@ class AgentAdmissionTest {
 
     @Test
     void pendingAgentWaitsAndGetsItsConfigurationOnceItIsApproved() throws Exception {
-        JoinAnswer answer = join("web-1", Map.of("role", "peer", "needsApproval", true));
+        JoinResponse answer = join("web-1", Map.of("role", "peer", "needsApproval", true));
         assertNull(answer.netmap());
         Asked tunnel = new Asked();
         try (Agent agent = Agent.start(store("web-1"), List.of(), tunnel)) {

@@ -23,10 +23,10 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.PresharedKeyAnswer;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -214,17 +214,17 @@ class CanaryTest {
                 OperatorFile.read(DataFolder.operatorFile(cluster.data("m1"))).credential();
         ask(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
         NodeStore peer = new NodeStore(cluster.data(control));
-        PresharedKeyRequest.Pair pair = new PresharedKeyRequest.Pair(
+        PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(
                 1,
                 peer.publicKeys().main(),
                 server.self().id(),
                 server.self().keys().main());
-        PresharedKeyAnswer answer = TestPeer.patiently(
+        PresharedKeyResponse answer = TestPeer.patiently(
                 NodeClients.of(peer),
                 "POST",
                 "/v1/nodes/" + peer.identity().node() + "/preshared-keys",
                 new PresharedKeyRequest(List.of(pair)),
-                PresharedKeyAnswer.class);
+                PresharedKeyResponse.class);
         assertEquals(1, answer.keys().size());
         canaries.plant("pre-shared key", answer.keys().get(0).key().toArray());
         assertEquals(Set.of(), canaries.in(answer.toString()));
@@ -327,7 +327,7 @@ class CanaryTest {
                 null);
         ControlException refused = assertThrows(
                 ControlException.class,
-                () -> client.call("POST", "/v1/join", request(token, KeyPairs.generateP256()), JoinAnswer.class));
+                () -> client.call("POST", "/v1/join", request(token, KeyPairs.generateP256()), JoinResponse.class));
         assertEquals("token-malformed", refused.slug());
         return trace(refused);
     }

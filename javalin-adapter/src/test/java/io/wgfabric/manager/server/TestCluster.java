@@ -5,7 +5,7 @@ import io.wgfabric.api.Actor;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.javalin.http.RestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -164,7 +164,7 @@ public final class TestCluster implements AutoCloseable {
                 .issue(
                         Actor.system("test"),
                         new RequestId(UUID.randomUUID().toString()),
-                        NewToken.of(role, Duration.ofHours(1), uses))
+                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join()
                 .text();

@@ -22,8 +22,8 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -74,7 +74,7 @@ public record JoinedNode(
         ControlClient client = new ControlClient(TlsContexts.context(pin), managers, null);
         KeyPair keys = KeyPairs.generateP256();
         RequestId request = new RequestId(UUID.randomUUID().toString());
-        JoinAnswer answer = insist(
+        JoinResponse answer = insist(
                 client,
                 new JoinRequest(
                         request,
@@ -86,7 +86,7 @@ public record JoinedNode(
                         null,
                         Certificates.createCsr(keys)));
         X509Certificate authority = pin.pinnedCa();
-        SignedNetmap netmap = answer.signed();
+        SignedNetmap netmap = answer.signedNetmap();
         if (authority == null || netmap == null) {
             throw new CryptoException("a join was answered without a configuration");
         }
@@ -108,14 +108,14 @@ public record JoinedNode(
      * Sends a request to join until it is answered. A lost answer is asked for again by the same request, or the name
      * would be taken.
      */
-    private static JoinAnswer insist(ControlClient client, JoinRequest request) {
+    private static JoinResponse insist(ControlClient client, JoinRequest request) {
         for (int tries = 1; ; tries++) {
             try {
                 return client.call(
                         "POST",
                         "/v1/join",
                         request,
-                        JoinAnswer.class,
+                        JoinResponse.class,
                         request.request().text());
             } catch (ControlException e) {
                 if (e.isRefusal() || tries == MAX_TRIES) {

@@ -12,8 +12,8 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ interface FailoverClient {
                     Certificates.createCsr(KeyPairs.generateP256()));
             while (true) {
                 try {
-                    client.call("POST", "/v1/join", request, JoinAnswer.class, id.text());
+                    client.call("POST", "/v1/join", request, JoinResponse.class, id.text());
                     return;
                 } catch (ControlException e) {
                     if (e.isRefusal()) {

@@ -13,7 +13,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.api.Topology;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
-import io.wgfabric.core.wire.NewToken;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.report.Table;
@@ -165,7 +165,7 @@ public final class Footprint {
 
     private static String token(EmbeddedFabric fabric) {
         return fabric.tokens()
-                .issue(ACTOR, new RequestId("bench-token"), NewToken.of(Role.PEER, Duration.ofHours(6), 0))
+                .issue(ACTOR, new RequestId("bench-token"), CreateTokenRequest.of(Role.PEER, Duration.ofHours(6), 0))
                 .toCompletableFuture()
                 .join()
                 .text();

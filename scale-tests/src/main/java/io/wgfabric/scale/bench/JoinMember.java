@@ -11,8 +11,8 @@ import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.NewToken;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.Handler;
 import io.wgfabric.manager.http.JdkHandler;
@@ -61,7 +61,10 @@ public final class JoinMember implements Front.Member {
                 .issue(
                         BENCH,
                         request,
-                        NewToken.builder().unlimited().ttl(Duration.ofHours(6)).build())
+                        CreateTokenRequest.builder()
+                                .unlimited()
+                                .ttl(Duration.ofHours(6))
+                                .build())
                 .toCompletableFuture()
                 .join()
                 .text();

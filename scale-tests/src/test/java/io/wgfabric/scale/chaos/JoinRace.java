@@ -13,8 +13,8 @@ import io.wgfabric.api.RequestId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.SecureRandom;
@@ -111,8 +111,8 @@ final class JoinRace {
         int unknown = 0;
         for (int attempt = 0; ; attempt++) {
             try {
-                JoinAnswer answer = managers.get((racer + attempt) % managers.size())
-                        .call("POST", "/v1/join", request, JoinAnswer.class);
+                JoinResponse answer = managers.get((racer + attempt) % managers.size())
+                        .call("POST", "/v1/join", request, JoinResponse.class);
                 return new Finish(audited, answer.node().id().text(), unknown);
             } catch (ControlException e) {
                 if (e.isRefusal()) {

@@ -10,8 +10,8 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.JoinAnswer;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -171,7 +171,7 @@ class SingleUseTokenTest {
         for (int i = 0; i < FORGED; i++) {
             JoinRequest request = JoinRace.request(forged, KeyPairs.generateP256());
             ControlException refused = assertThrows(
-                    ControlException.class, () -> client.call("POST", "/v1/join", request, JoinAnswer.class));
+                    ControlException.class, () -> client.call("POST", "/v1/join", request, JoinResponse.class));
             assertEquals("token-malformed", refused.slug());
         }
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.Jvm;
@@ -56,7 +56,7 @@ final class UpgradeTest {
     @Test
     void peersTalkOnWhileAllGoUpAndBack() {
         Path old = unpack("old/fabric_" + OLD + "_all.deb", "fabric");
-        Path next = unpack("repository/pool/wgfabric_" + Version.text() + "_all.deb", "wgfabric");
+        Path next = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "wgfabric");
         try (FabricCluster started =
                 FabricCluster.of(3, 10).routed().launcher(old).start()) {
             fabric = started;
@@ -79,7 +79,7 @@ final class UpgradeTest {
             measure("all up", fabric.peers(), () -> {
                 replaceAndAwaitOthers(first, next);
                 fabric.nodes().stream().skip(1).forEach(node -> replace(node, next));
-                awaitAll(Version.text(), FeatureLevels.LATEST);
+                awaitAll(BuildVersion.text(), FeatureLevels.LATEST);
             });
             // The backup has the old keys of this peer, so it is cut off until it has rotated once more.
             FabricNode rotated = fabric.peers().get(0);

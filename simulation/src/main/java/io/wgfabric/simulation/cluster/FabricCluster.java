@@ -3,7 +3,7 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.Version;
+import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.manager.server.Access;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.Privilege;
@@ -81,7 +81,7 @@ public final class FabricCluster implements AutoCloseable {
         private final int managers;
         private final int peers;
         private Privilege privilege = Privilege.NET_ADMIN;
-        private String tag = Version.text();
+        private String tag = BuildVersion.text();
         private Consumer<String> progress = line -> {};
         private Path logs = Network.LOGS;
         private boolean routed;
@@ -230,7 +230,7 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Returns the reason why there can be no cluster in containers here; empty if there can be one. */
     public static Optional<String> whyNot() {
-        return ContainerNetwork.whyNot(Version.text());
+        return ContainerNetwork.whyNot(BuildVersion.text());
     }
 
     /**

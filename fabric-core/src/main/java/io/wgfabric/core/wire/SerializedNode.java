@@ -18,8 +18,11 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link Node} as snapshots and answers have it: flat, in the order in which its fields came to be. */
-public record WrittenNode(
+/**
+ * The flat JSON form of a {@link Node} in snapshots and API responses. Fields appear in the order in which they were
+ * introduced.
+ */
+public record SerializedNode(
         NodeId id,
         NodeName name,
         Role role,
@@ -42,14 +45,14 @@ public record WrittenNode(
         @Nullable Instant keysSince,
         @Nullable Duration ttl) {
 
-    public static WrittenNode of(Node node) {
-        Node.Status standing = node.status();
+    public static SerializedNode of(Node node) {
+        Node.Status status = node.status();
         Node.Enrollment origin = node.enrollment();
-        return new WrittenNode(
+        return new SerializedNode(
                 node.id(),
                 node.name(),
                 node.role(),
-                standing.state(),
+                status.state(),
                 node.addresses(),
                 node.keys(),
                 node.endpoints(),
@@ -59,10 +62,10 @@ public record WrittenNode(
                 origin.token(),
                 node.rotation(),
                 origin.joined(),
-                standing.since(),
-                standing.cause(),
-                standing.until(),
-                standing.by(),
+                status.since(),
+                status.cause(),
+                status.until(),
+                status.by(),
                 origin.grace(),
                 node.connectivity().routing(),
                 node.keyState().since(),

@@ -4,15 +4,15 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The signing keys of one kind, by generation.
+ * The generations and rotation state of one type of signing key.
  *
  * @param key {@code token}, {@code config} or {@code authority}
  * @param state {@code at-rest}, {@code next-known} or {@code old-kept}
  * @param since when that state began
- * @param behind for {@code authority} alone: how many nodes are not known to have a certificate of the one that is
- *     used, and would be shut out if the old one were retired now; those that wait or are in quarantine among them
+ * @param behind for {@code authority} only: the number of nodes, including pending and quarantined ones, that are not
+ *     known to have a certificate from the active CA and would be locked out if the old CA were retired now
  */
-public record SigningKeyRow(
+public record SigningKeyInfo(
         String key,
         String state,
         int oldest,

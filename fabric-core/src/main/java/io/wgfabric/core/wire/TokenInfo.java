@@ -17,13 +17,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A join token as operators see it; nothing in it admits anybody.
+ * A join token as shown to operators, without its secret.
  *
  * @param state the {@link Token.State} in lower case with dashes
- * @param uses how many joins it admits; 0 for any number
- * @param nodes the members that joined with it
+ * @param uses the maximum number of joins; 0 for unlimited
+ * @param nodes the current members that joined with the token
  */
-public record TokenRow(
+public record TokenInfo(
         TokenId id,
         String role,
         String state,
@@ -40,8 +40,8 @@ public record TokenRow(
         boolean needsApproval,
         @Nullable Long graceSeconds) {
 
-    public static TokenRow of(Token token, Instant now) {
-        return new TokenRow(
+    public static TokenInfo of(Token token, Instant now) {
+        return new TokenInfo(
                 token.id(),
                 token.role().text(),
                 token.stateAt(now).name().toLowerCase(Locale.ROOT).replace('_', '-'),
@@ -62,57 +62,57 @@ public record TokenRow(
     /**
      * A node that joined with the token.
      *
-     * @param removed when it was removed; absent for a member
+     * @param removed when it was removed; absent for a current member
      */
-    public record Descendant(
+    public record JoinedNode(
             NodeId id,
             NodeName name,
             Instant joined,
             @Nullable Instant removed) {}
 
-    /** Returns the row with the nodes of its lineage, in the order in which they joined. */
-    public TokenLineage withLineage(FabricView view, @Nullable Boolean stale) {
-        List<Descendant> all = Stream.concat(
+    /** Returns this token with the nodes that used it, in join order. */
+    public TokenDetails withJoinedNodes(FabricView view, @Nullable Boolean stale) {
+        List<JoinedNode> joinedNodes = Stream.concat(
                         nodes.stream()
                                 .flatMap(node -> view.node(node).stream())
-                                .map(node -> new Descendant(node.id(), node.name(), node.joined(), null)),
+                                .map(node -> new JoinedNode(node.id(), node.name(), node.joined(), null)),
                         view.removedNodes().stream()
-                                .filter(gone -> id.equals(gone.node().token()))
-                                .map(gone -> new Descendant(
-                                        gone.id(),
-                                        gone.node().name(),
-                                        gone.node().joined(),
-                                        gone.removed())))
-                .sorted(Comparator.comparing(Descendant::joined).thenComparing(Descendant::id))
+                                .filter(tombstone -> id.equals(tombstone.node().token()))
+                                .map(tombstone -> new JoinedNode(
+                                        tombstone.id(),
+                                        tombstone.node().name(),
+                                        tombstone.node().joined(),
+                                        tombstone.removed())))
+                .sorted(Comparator.comparing(JoinedNode::joined).thenComparing(JoinedNode::id))
                 .toList();
-        return new TokenLineage(this, all, stale);
+        return new TokenDetails(this, joinedNodes, stale);
     }
 
     /**
-     * A token that was asked for alone.
+     * The response to a request for a single token.
      *
-     * @param lineage all nodes that joined with it, also removed ones that are still known
-     * @param stale true if no majority confirmed it; absent otherwise
+     * @param lineage all nodes that joined with it, including removed ones that still have a tombstone
+     * @param stale true if no quorum confirmed the read; otherwise absent
      */
-    public record TokenLineage(
-            @JsonUnwrapped TokenRow row,
-            List<Descendant> lineage,
+    public record TokenDetails(
+            @JsonUnwrapped TokenInfo row,
+            List<JoinedNode> lineage,
             @Nullable Boolean stale) {}
 
     /**
-     * A new token. This answer is the only place where it can be read.
+     * The response to creating a join token, and the only place where its secret appears.
      *
-     * @param token the text to hand out
-     * @param joinCommand the command to run on the machine that shall join; for devices the link to open
-     * @param qr that link as a QR code in SVG; absent for other roles
+     * @param token the secret token string
+     * @param joinCommand the command to run on the joining host, or the link to open on a device
+     * @param qr that link as an SVG QR code; absent for other roles
      */
-    public record TokenCreated(
-            @JsonUnwrapped TokenRow row,
+    public record CreateTokenResponse(
+            @JsonUnwrapped TokenInfo row,
             String token,
             String joinCommand,
             @Nullable String qr) {
-        public static TokenCreated of(TokenRow row, String text) {
-            return new TokenCreated(row, text, TokenRow.joinCommand(Role.parse(row.role()), text), null);
+        public static CreateTokenResponse of(TokenInfo row, String text) {
+            return new CreateTokenResponse(row, text, TokenInfo.joinCommand(Role.parse(row.role()), text), null);
         }
 
         @Override
@@ -121,7 +121,7 @@ public record TokenRow(
         }
     }
 
-    /** Returns the line that a user pastes on the machine that shall join. */
+    /** Returns the command line to run on the joining host. */
     public static String joinCommand(Role role, String token) {
         return "fabric " + (role == Role.MGMT ? "server" : "peer") + " join --token " + token;
     }

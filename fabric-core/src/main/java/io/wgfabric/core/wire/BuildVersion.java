@@ -5,11 +5,11 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** The version of this program. */
-public final class Version {
+/** Provides the software version of this build. */
+public final class BuildVersion {
     private static final String TEXT = read();
 
-    private Version() {}
+    private BuildVersion() {}
 
     public static String text() {
         return TEXT;
@@ -17,7 +17,7 @@ public final class Version {
 
     private static String read() {
         Properties properties = new Properties();
-        try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
+        try (InputStream in = BuildVersion.class.getResourceAsStream("version.properties")) {
             if (in != null) {
                 properties.load(in);
             }

@@ -22,55 +22,56 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The bodies of requests to managers, as the server reads them and agents and commands write them. */
-public final class Bodies {
-    private Bodies() {}
+/** Request bodies of the manager REST API, shared by the server, the agent and the CLI. */
+public final class ApiRequests {
+    private ApiRequests() {}
 
     /** The body of {@code POST /v1/ipam/pools}. */
-    public record NewPool(@Nullable Prefix pool) {}
+    public record AddPoolRequest(@Nullable Prefix pool) {}
 
     /** The body of {@code POST /v1/ipam/reservations}. */
-    public record NewReservation(
+    public record ReserveAddressRequest(
             @Nullable Address address, @Nullable NodeName name) {}
 
     /** The body of {@code POST /v1/dns/records}. */
-    public record NewRecord(NodeName name, String target) {
-        public NewRecord {
+    public record AddDnsRecordRequest(NodeName name, String target) {
+        public AddDnsRecordRequest {
             Objects.requireNonNull(name);
             Objects.requireNonNull(target);
         }
     }
 
     /** The body of {@code PUT /v1/dns/domain}. */
-    public record NewDomain(String domain) {
-        public NewDomain {
+    public record SetDomainRequest(String domain) {
+        public SetDomainRequest {
             Objects.requireNonNull(domain);
         }
     }
 
     /**
-     * The body of {@code PUT /v1/mesh}, which sets both values.
+     * The body of {@code PUT /v1/mesh}, which replaces both settings.
      *
      * @param topology {@code mesh} or {@code hub}
-     * @param rotateEverySeconds null for never
+     * @param rotateEverySeconds the key rotation interval; null disables automatic rotation
      */
-    public record NewPolicy(
+    public record MeshSettingsRequest(
             @Nullable String topology, @Nullable Long rotateEverySeconds) {}
 
     /** The body of {@code PUT /v1/mesh/preshared-keys}. */
-    public record OnOrOff(boolean on) {}
+    public record SetPresharedKeysRequest(boolean on) {}
 
-    /** The body of {@code POST /v1/nodes/ID/keys}: the new key of a plane that is being rotated. */
-    public record NewKey(InterfaceSlot plane, PublicKey key) {
-        public NewKey {
+    /** The body of {@code POST /v1/nodes/ID/keys}: the new public key of an interface slot during a key rotation. */
+    public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
+        public PublishKeyRequest {
             Objects.requireNonNull(plane);
             Objects.requireNonNull(key);
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/reach}: the places where a node is reached now. */
-    public record Reach(NodeEndpoints endpoints, @Nullable ManagerServices services) {
-        public Reach {
+    /** The body of {@code PUT /v1/nodes/ID/reach}: a node's current endpoints. */
+    public record UpdateEndpointsRequest(
+            NodeEndpoints endpoints, @Nullable ManagerServices services) {
+        public UpdateEndpointsRequest {
             Objects.requireNonNull(endpoints);
         }
     }
@@ -78,47 +79,50 @@ public final class Bodies {
     /**
      * The body of {@code POST /v1/nodes/ID/quarantine}.
      *
-     * @param seconds the time after which it ends by itself; if left out, it lasts until the node is released
+     * @param seconds the quarantine duration; by default, until the node is released
      */
-    public record Reason(String reason, @Nullable Long seconds) {}
+    public record QuarantineRequest(String reason, @Nullable Long seconds) {}
 
     /** The body of {@code PUT /v1/nodes/ID/hub}. */
-    public record HubOrNot(boolean hub) {}
+    public record SetHubRequest(boolean hub) {}
 
     /** The body of {@code PUT /v1/nodes/ID/name}. */
-    public record NewName(NodeName name) {
-        public NewName {
+    public record RenameNodeRequest(NodeName name) {
+        public RenameNodeRequest {
             Objects.requireNonNull(name);
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/tags}: always all tags of the node. */
-    public record Tags(SortedSet<String> tags) {
-        public Tags {
+    /** The body of {@code PUT /v1/nodes/ID/tags}, which replaces all of the node's tags. */
+    public record SetTagsRequest(SortedSet<String> tags) {
+        public SetTagsRequest {
             tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
         }
     }
 
-    /** The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}: always all networks. */
-    public record Networks(List<Prefix> networks) {
-        public Networks {
+    /**
+     * The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}, which replace all of the node's subnet
+     * routes.
+     */
+    public record SetRoutesRequest(List<Prefix> networks) {
+        public SetRoutesRequest {
             networks = List.copyOf(networks);
         }
     }
 
     /**
-     * The body of {@code POST /v1/operators}. The caller has made the credential and keeps its secret, so a repeat
-     * through another manager is the same request.
+     * The body of {@code POST /v1/operators}. The client generates the credential and keeps its secret, so a retry
+     * through another manager is identical.
      *
      * @param access {@code viewer}, {@code operator} or {@code admin}
-     * @param secretHash SHA-256 of the secret's 32 bytes
+     * @param secretHash the SHA-256 of the 32-byte secret
      */
-    public record NewOperator(
+    public record CreateOperatorRequest(
             @Nullable OperatorId id,
             @Nullable String name,
             @Nullable String access,
             @Nullable Bytes secretHash) {
-        /** @throws IllegalArgumentException if a field is missing, or has no such value */
+        /** @throws IllegalArgumentException if a field is missing or invalid */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
                 throw new IllegalArgumentException("a new operator needs id, name, access and secretHash");
@@ -128,29 +132,29 @@ public final class Bodies {
     }
 
     /**
-     * The body of {@code PUT /v1/identity-provider}; {@link IdentityProvider} says what each value means.
+     * The body of {@code PUT /v1/identity-provider}. See {@link IdentityProvider} for the meaning of each field.
      *
-     * @param roles {@code viewer}, {@code operator} or {@code admin} for each group
-     * @param scopes {@code openid} and {@code profile} if left out
-     * @param groupsClaim {@code groups} if left out
-     * @param recheckSeconds 300 if left out
+     * @param roles maps each group to {@code viewer}, {@code operator} or {@code admin}
+     * @param scopes defaults to {@code openid} and {@code profile}
+     * @param groupsClaim defaults to {@code groups}
+     * @param recheckSeconds defaults to 300
      */
-    public record ProviderSettings(
+    public record IdentityProviderSettings(
             String issuer,
             String client,
             Map<String, String> roles,
             @Nullable List<String> scopes,
             @Nullable String groupsClaim,
             @Nullable Integer recheckSeconds) {
-        public static ProviderSettings of(IdentityProvider provider) {
+        public static IdentityProviderSettings of(IdentityProvider provider) {
             Map<String, String> roles = new TreeMap<>();
             provider.roles().forEach((group, access) -> roles.put(group, access.text()));
-            return new ProviderSettings(
+            return new IdentityProviderSettings(
                     provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), (int)
                             provider.recheck().toSeconds());
         }
 
-        /** @throws IllegalArgumentException if a field is missing, or has no such value */
+        /** @throws IllegalArgumentException if a field is missing or invalid */
         public IdentityProvider provider() {
             if (issuer == null
                     || client == null
@@ -178,11 +182,11 @@ public final class Bodies {
     /**
      * The body of {@code POST /v1/sign-in}.
      *
-     * @param code that of a link, or that with which the identity provider has sent the browser back
-     * @param state the provider's {@code state}; left out for a link
+     * @param code the code from a sign-in link or from the identity provider's redirect
+     * @param state the provider's {@code state} parameter; omitted for a link
      */
-    public record SignInCode(String code, @Nullable String state) {
-        public SignInCode {
+    public record SignInRequest(String code, @Nullable String state) {
+        public SignInRequest {
             Objects.requireNonNull(code);
         }
 
@@ -195,7 +199,7 @@ public final class Bodies {
     /**
      * The body of {@code POST /v1/signing-keys/{key}/retire}.
      *
-     * @param generation the generation of the old key, so that a repeat does not mean the next one
+     * @param generation the generation of the old key, so that a retry cannot retire the next one
      */
-    public record Retirement(@Nullable Integer generation) {}
+    public record RetireKeyRequest(@Nullable Integer generation) {}
 }

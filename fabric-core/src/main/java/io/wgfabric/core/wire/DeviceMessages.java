@@ -11,20 +11,20 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The requests and answers about devices. Those with secrets do not show them as text. */
-public final class Devices {
-    private Devices() {}
+/** Request and response bodies of the device API. Their {@code toString} methods omit secrets. */
+public final class DeviceMessages {
+    private DeviceMessages() {}
 
     /**
-     * Asks for a device. All parts but the name may be left out.
+     * A request to add a device. Only the name is required.
      *
-     * @param publicKey absent to have the manager make the key pair; it keeps the public half alone
-     * @param routes the networks behind it
-     * @param sameSite whether other nodes may lead to those networks too
-     * @param ttlSeconds the time after which it is removed
-     * @param exit whether its file sends all traffic to the gateways, which have to be exit nodes then
+     * @param publicKey if absent, the manager generates a key pair and stores only the public key
+     * @param routes the subnets behind the device
+     * @param sameSite whether other nodes may route to the same subnets
+     * @param ttlSeconds the time after which the device is removed
+     * @param exit whether the device routes all traffic through the gateways, which must then be exit nodes
      */
-    public record NewDevice(
+    public record AddDeviceRequest(
             NodeName name,
             @Nullable PublicKey publicKey,
             @Nullable List<String> tags,
@@ -32,16 +32,16 @@ public final class Devices {
             @Nullable Boolean sameSite,
             @Nullable Long ttlSeconds,
             @Nullable Boolean exit) {
-        public NewDevice {
+        public AddDeviceRequest {
             Objects.requireNonNull(name);
             tags = tags == null ? null : List.copyOf(tags);
             routes = routes == null ? null : List.copyOf(routes);
         }
     }
 
-    /** Asks for a device with a join token of the role {@code device}; the tags are the token's. */
-    public record DeviceJoin(String token, NewDevice device) {
-        public DeviceJoin {
+    /** A request to add a device using a join token with the role {@code device}. The token determines the tags. */
+    public record DeviceJoinRequest(String token, AddDeviceRequest device) {
+        public DeviceJoinRequest {
             Objects.requireNonNull(token);
             Objects.requireNonNull(device);
         }
@@ -53,10 +53,10 @@ public final class Devices {
     }
 
     /**
-     * All that a device's WireGuard has to know, but for its private key.
+     * A device's WireGuard configuration, without its private key.
      *
-     * @param domain the domain of the fabric's names
-     * @param allowedIps the networks that it sends to the gateways
+     * @param domain the cluster's DNS domain
+     * @param allowedIps the prefixes that the device routes to the gateways
      */
     public record DeviceConfig(
             NodeId id,
@@ -73,13 +73,14 @@ public final class Devices {
     }
 
     /**
-     * A device that was added.
+     * The response to adding a device.
      *
-     * @param file for the official WireGuard programs; it has the private key if the manager made one
-     * @param qr the file as a QR code in SVG; absent if it has no private key or is too long for a camera
-     * @param pending whether it waits for an operator's approval
+     * @param file the configuration file for the official WireGuard apps; includes the private key if the manager
+     *     generated it
+     * @param qr the file as an SVG QR code; absent if the file has no private key or is too long to scan
+     * @param pending whether the device awaits approval
      */
-    public record DeviceAdded(
+    public record AddDeviceResponse(
             DeviceConfig config,
             String fileName,
             String file,
@@ -92,40 +93,44 @@ public final class Devices {
     }
 
     /**
-     * Changes the gateways. A part that is left out stays; at first the managers are the gateways.
+     * A request to update the gateways. Omitted fields are unchanged; initially the managers are the gateways.
      *
-     * @param nodes their names or ids
-     * @param newKey true for another key, with which no device's file works any more
+     * @param nodes the names or IDs of the gateway nodes
+     * @param newKey true to generate a new gateway key, which invalidates every device's configuration
      */
-    public record NewGateways(
+    public record SetGatewaysRequest(
             @Nullable List<String> nodes,
             @Nullable String host,
             @Nullable Integer port,
             @Nullable Boolean newKey) {
-        public NewGateways {
+        public SetGatewaysRequest {
             nodes = nodes == null ? null : List.copyOf(nodes);
         }
     }
 
-    /** @param shared absent while the cluster never had a gateway */
+    /**
+     * The gateway nodes and their shared settings.
+     *
+     * @param shared absent if the cluster has never had a gateway
+     */
     public record GatewayList(
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
     /**
-     * A WireGuard server whose place the gateways take.
+     * A request to import an existing WireGuard server, which the gateways replace.
      *
-     * @param pools the networks of its interface
-     * @param addresses its own addresses in them
+     * @param pools the subnets of the server's interface
+     * @param addresses the server's own addresses in those subnets
      * @param exit whether its peers reach the internet through it
      */
-    public record DeviceImport(
-            NewGateways gateways,
+    public record DeviceImportRequest(
+            SetGatewaysRequest gateways,
             Bytes privateKey,
             List<Prefix> pools,
             List<Address> addresses,
             boolean exit,
             List<ImportedPeer> peers) {
-        public DeviceImport {
+        public DeviceImportRequest {
             Objects.requireNonNull(gateways);
             requireKey(privateKey);
             pools = List.copyOf(pools);
@@ -142,7 +147,7 @@ public final class Devices {
         }
     }
 
-    /** A peer of such a server, with the networks behind it. */
+    /** A peer of an imported WireGuard server, with its subnet routes. */
     public record ImportedPeer(
             NodeName name,
             PublicKey publicKey,
@@ -166,9 +171,9 @@ public final class Devices {
     }
 
     /**
-     * The secrets of a gateway's interface for devices, and its port.
+     * The keys and port of a gateway's WireGuard interface for devices.
      *
-     * @param devices every device, also one without a pre-shared key
+     * @param devices all devices, including those without a PSK
      */
     public record GatewayKeys(Bytes privateKey, int port, List<DeviceKey> devices) {
         public GatewayKeys {
@@ -182,7 +187,7 @@ public final class Devices {
         }
     }
 
-    /** @param presharedKey absent if the device has none */
+    /** @param presharedKey absent if the device has no PSK */
     public record DeviceKey(NodeId device, @Nullable Bytes presharedKey) {
         @Override
         public String toString() {

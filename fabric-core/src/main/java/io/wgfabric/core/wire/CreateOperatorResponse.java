@@ -6,11 +6,12 @@ import io.wgfabric.api.OperatorId;
 import java.util.List;
 
 /**
- * A new operator, and what his file needs beside the credential that the asker has.
+ * The response to creating an operator: everything that a credential file needs except the secret, which the client
+ * already has.
  *
  * @param access {@code viewer}, {@code operator} or {@code admin}
- * @param managers {@code HOST:PORT} of REST interfaces
- * @param authority the cluster's authority, DER
+ * @param managers the {@code HOST:PORT} of each REST API
+ * @param authority the cluster's CA certificate, in DER
  */
-public record OperatorCreated(
+public record CreateOperatorResponse(
         OperatorId id, String name, String access, ClusterId cluster, List<String> managers, Bytes authority) {}

@@ -17,17 +17,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wish for a token, from an application or as the body of {@code POST /v1/tokens}.
- * Everything but the role may be left out.
+ * The parameters of a new join token, from an application or as the body of {@code POST /v1/tokens}. Only the role is
+ * required.
  *
  * @param role {@code peer} or {@code mgmt}
- * @param ttlSeconds an hour if left out
- * @param uses one if left out; 0 for any number
- * @param notBefore from when it admits, ISO 8601; from now on if left out
- * @param needsApproval whether its nodes wait for an operator's approval
- * @param graceSeconds how long its ephemeral nodes may be away
+ * @param ttlSeconds the token's lifetime; defaults to one hour
+ * @param uses the maximum number of joins, or 0 for unlimited; defaults to 1
+ * @param notBefore when the token becomes valid, in ISO 8601; defaults to now
+ * @param needsApproval whether joining nodes await an operator's approval
+ * @param graceSeconds how long ephemeral nodes may be offline before they are removed
  */
-public record NewToken(
+public record CreateTokenRequest(
         String role,
         @Nullable Long ttlSeconds,
         @Nullable Integer uses,
@@ -38,26 +38,27 @@ public record NewToken(
         @Nullable Boolean needsApproval,
         @Nullable Long graceSeconds) {
 
-    private static final long LONGEST_SECONDS = Duration.ofDays(10_000).toSeconds();
+    private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
-    /** Returns the wish for a token that admits this many nodes from now on, 0 for any number. */
-    public static NewToken of(Role role, Duration ttl, int uses) {
-        return new NewToken(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
+    /** Returns a request for a token that is valid immediately for the given number of joins, or 0 for unlimited. */
+    public static CreateTokenRequest of(Role role, Duration ttl, int uses) {
+        return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
     }
 
-    /** Begins the wish for a token that admits one peer within an hour, unless the builder is told otherwise. */
+    /** Returns a builder whose defaults admit one peer within one hour. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Returns this wish with one more tag. */
-    public NewToken withTag(String tag) {
-        List<String> more = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
+    /** Returns a copy with an additional tag. */
+    public CreateTokenRequest withTag(String tag) {
+        List<String> allTags = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
                 .toList();
-        return new NewToken(role, ttlSeconds, uses, more, address, ephemeral, notBefore, needsApproval, graceSeconds);
+        return new CreateTokenRequest(
+                role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds);
     }
 
-    /** Puts a wish together. The values are checked when the token is issued; {@link Limits} has the bounds. */
+    /** Builds a join token request. Values are validated against {@link Limits} when the token is issued. */
     public static final class Builder {
         private Role role = Role.PEER;
         private @Nullable Long ttlSeconds;
@@ -70,69 +71,70 @@ public record NewToken(
 
         private Builder() {}
 
-        /** Sets the role of the nodes that it admits. */
-        public Builder role(Role admitted) {
-            role = admitted;
+        /** Sets the role of joining nodes. */
+        public Builder role(Role nodeRole) {
+            role = nodeRole;
             return this;
         }
 
-        /** Sets how long it admits, in whole seconds. */
+        /** Sets the token's lifetime, truncated to seconds. */
         public Builder ttl(Duration ttl) {
             ttlSeconds = ttl.toSeconds();
             return this;
         }
 
         /**
-         * Sets how many nodes it admits.
+         * Sets the maximum number of joins.
          *
-         * @throws IllegalArgumentException if that is less than one, so that an empty order never admits everybody
+         * @throws IllegalArgumentException if it is less than 1, so that a count of 0 cannot create an unlimited token
+         *     by accident
          */
-        public Builder uses(int nodes) {
-            if (nodes < 1) {
+        public Builder uses(int maxUses) {
+            if (maxUses < 1) {
                 throw new IllegalArgumentException("a token admits at least one node; for any number call unlimited()");
             }
-            uses = nodes;
+            uses = maxUses;
             return this;
         }
 
-        /** Lets it admit any number of nodes. */
+        /** Allows an unlimited number of joins. */
         public Builder unlimited() {
             uses = 0;
             return this;
         }
 
-        /** Sets the tags that its nodes get. */
-        public Builder tags(String... all) {
-            tags = List.of(all);
+        /** Sets the tags assigned to joining nodes. */
+        public Builder tags(String... nodeTags) {
+            tags = List.of(nodeTags);
             return this;
         }
 
-        /** Sets the address that its one node gets. */
-        public Builder address(Address fixed) {
-            address = fixed;
+        /** Sets a fixed overlay address for the single node that joins. */
+        public Builder address(Address fixedAddress) {
+            address = fixedAddress;
             return this;
         }
 
-        /** Sets the time from which it admits. */
-        public Builder notBefore(Instant begin) {
-            notBefore = begin;
+        /** Sets the time at which the token becomes valid. */
+        public Builder notBefore(Instant start) {
+            notBefore = start;
             return this;
         }
 
-        /** Lets each of its nodes wait for {@link Command.ApproveNode}. */
+        /** Keeps joining nodes pending until they are approved with {@link Command.ApproveNode}. */
         public Builder needsApproval() {
             needsApproval = true;
             return this;
         }
 
-        /** Has each of its nodes removed once it has been away for this long. */
+        /** Makes joining nodes ephemeral: each is removed after being offline for the grace period. */
         public Builder ephemeral(Duration grace) {
             graceSeconds = grace.toSeconds();
             return this;
         }
 
-        public NewToken build() {
-            return new NewToken(
+        public CreateTokenRequest build() {
+            return new CreateTokenRequest(
                     role.text(),
                     ttlSeconds,
                     uses,
@@ -146,11 +148,11 @@ public record NewToken(
     }
 
     /**
-     * Returns the command that makes the token.
+     * Returns the command that creates the token.
      *
-     * @throws RejectedException that names the field which has no such value
+     * @throws RejectedException if a field is invalid; the message names it
      */
-    public InternalCommand.CreateToken command(TokenId id) {
+    public InternalCommand.CreateToken toCommand(TokenId id) {
         if (tags != null && tags.stream().anyMatch(Objects::isNull)) {
             throw invalid("field 'tags': a tag is a text");
         }
@@ -158,13 +160,13 @@ public record NewToken(
                 id,
                 parsedRole(),
                 notBefore,
-                ttlSeconds == null ? Duration.ofHours(1) : ahead("ttlSeconds", ttlSeconds),
+                ttlSeconds == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", ttlSeconds),
                 uses == null ? 1 : uses,
                 new TreeSet<>(tags == null ? List.of() : tags),
                 address,
                 Boolean.TRUE.equals(ephemeral),
                 needsApproval,
-                graceSeconds == null ? null : ahead("graceSeconds", graceSeconds));
+                graceSeconds == null ? null : positiveDuration("graceSeconds", graceSeconds));
     }
 
     private Role parsedRole() {
@@ -175,8 +177,8 @@ public record NewToken(
         }
     }
 
-    private static Duration ahead(String field, long seconds) {
-        if (seconds < 1 || seconds > LONGEST_SECONDS) {
+    private static Duration positiveDuration(String field, long seconds) {
+        if (seconds < 1 || seconds > MAX_SECONDS) {
             throw invalid("field '" + field + "' is a number of seconds that lies ahead");
         }
         return Duration.ofSeconds(seconds);

@@ -1,0 +1,46 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.AddressStatus;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.TokenId;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The allocation status of an overlay address, as shown to operators.
+ *
+ * @param state {@code leased}, {@code reserved}, {@code held} (for a token), {@code resting} (in cool-down) or
+ *     {@code free}
+ * @param node the node that leases the address
+ * @param reservedFor the node name for which it is reserved
+ * @param usableFrom when it becomes available to other nodes, if that is in the future
+ */
+public record AddressInfo(
+        Address address,
+        String state,
+        @Nullable NodeId node,
+        @Nullable NodeName name,
+        @Nullable NodeName reservedFor,
+        @Nullable TokenId token,
+        @Nullable Instant usableFrom) {
+
+    public static AddressInfo of(AddressStatus usage, FabricView view) {
+        return new AddressInfo(
+                usage.address(),
+                usage.state().name().toLowerCase(Locale.ROOT),
+                usage.node(),
+                Optional.ofNullable(usage.node())
+                        .flatMap(view::node)
+                        .map(Node::name)
+                        .orElse(null),
+                usage.reservedFor(),
+                usage.token(),
+                usage.usableFrom());
+    }
+}

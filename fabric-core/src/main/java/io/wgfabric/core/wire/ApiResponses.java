@@ -1,0 +1,209 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.DnsSettings;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Revision;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Small response bodies of the manager REST API. Larger ones are top-level records. */
+public final class ApiResponses {
+    private ApiResponses() {}
+
+    /**
+     * The response to {@code GET /v1/dns}.
+     *
+     * @param domain the suffix of every name
+     */
+    public record DnsResponse(
+            String domain,
+            List<DnsNameInfo> names,
+            List<DnsSettings.Upstream> upstreams,
+            @Nullable Boolean stale) {}
+
+    /**
+     * A DNS name in the cluster's domain.
+     *
+     * @param node whether it is a node's own name
+     */
+    public record DnsNameInfo(NodeName name, String type, String target, boolean node) {}
+
+    /**
+     * The response to {@code GET /v1/mesh}.
+     *
+     * @param topology {@code mesh} or {@code hub}
+     * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
+     * @param hubs the names of the hubs
+     * @param presharedKeys whether tunnels use PSKs
+     * @param toBeRotated the number of active nodes whose keys predate the last change of the PSK setting
+     */
+    public record MeshResponse(
+            String topology,
+            @Nullable Long rotateEverySeconds,
+            List<NodeName> hubs,
+            boolean presharedKeys,
+            long toBeRotated) {}
+
+    /**
+     * A tunnel, as reported by one of its two nodes.
+     *
+     * @param node the peer
+     * @param path {@code direct} or {@code relayed}
+     * @param via the relay; absent for a direct path
+     * @param handshakeSeconds the age of the latest handshake; absent if there was none or the path is relayed
+     */
+    public record PairInfo(
+            NodeId node,
+            NodeName name,
+            String path,
+            @Nullable NodeName via,
+            @Nullable Long handshakeSeconds) {}
+
+    /** All tunnel reports of one node, in compact form. */
+    public record NodePairReports(NodeId node, List<PairReport> pairs) {}
+
+    /**
+     * The response to {@code GET /v1/policy}.
+     *
+     * @param version absent if no policy was ever set
+     * @param policy absent if there is no policy and all traffic is allowed
+     * @param unfiltered the nodes that do not fully enforce the policy
+     */
+    public record PolicyResponse(
+            @Nullable Integer version,
+            @Nullable Instant since,
+            @Nullable String by,
+            @Nullable AccessPolicy policy,
+            List<UnfilteredNode> unfiltered,
+            @Nullable Boolean stale) {}
+
+    /**
+     * A node that does not enforce the access policy.
+     *
+     * @param why the reason
+     */
+    public record UnfilteredNode(NodeName name, String why) {}
+
+    /**
+     * One version of the access policy.
+     *
+     * @param rules the number of rules; absent if there was no policy and all traffic was allowed
+     */
+    public record PolicyVersionInfo(
+            int version,
+            Instant since,
+            String by,
+            @Nullable Integer rules,
+            @Nullable AccessPolicy policy) {}
+
+    /** The response to {@code GET /v1/policy/versions}: the most recent versions, oldest first. */
+    public record PolicyVersionsResponse(List<PolicyVersionInfo> versions) {}
+
+    /**
+     * The predicted impact of an access policy.
+     *
+     * @param failures the policy tests that fail; any failure causes the policy to be rejected
+     * @param pairs the number of ordered node pairs
+     * @param closed the number of pairs that would lose some access; absent if there are too many to compare
+     * @param opened the number of pairs that would gain some access
+     */
+    public record PolicyImpact(
+            int rules,
+            int tests,
+            List<String> failures,
+            @Nullable Long pairs,
+            @Nullable Long closed,
+            @Nullable Long opened) {}
+
+    /**
+     * The response to {@code GET /v1/policy/explain}.
+     *
+     * @param rule the 1-based index of the rule that allows the traffic; absent if none does or there is no policy
+     */
+    public record PolicyExplanation(
+            boolean open, String why, @Nullable Integer rule) {}
+
+    /**
+     * The authenticated caller and their session.
+     *
+     * @param operator absent for an OpenID Connect user
+     * @param ends when the session expires unless it is used again; absent if the caller presented a credential
+     */
+    public record SessionInfo(
+            @Nullable OperatorId operator,
+            String name,
+            String access,
+            @Nullable Instant ends) {}
+
+    /**
+     * The response to {@code GET /v1/sign-in}.
+     *
+     * @param session absent if the caller is not signed in
+     * @param provider absent if the cluster has no identity provider
+     * @param authorization the provider's authorization URL for the browser; absent unless requested
+     */
+    public record SignInOptions(
+            @Nullable SessionInfo session,
+            @Nullable IdentityProviderInfo provider,
+            @Nullable String authorization) {}
+
+    /**
+     * The public part of the identity provider settings.
+     *
+     * @param loginCommand the command for signing in from a terminal
+     */
+    public record IdentityProviderInfo(
+            String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
+
+    /**
+     * The response with the identity provider settings.
+     *
+     * @param provider absent if the cluster has none
+     */
+    public record IdentityProviderResponse(ApiRequests.@Nullable IdentityProviderSettings provider) {}
+
+    /** A single-use link for signing in to one manager's web UI. */
+    public record SignInLink(String link, Instant expires) {
+        @Override
+        public String toString() {
+            return "SignInLink";
+        }
+    }
+
+    /**
+     * One page of the audit log.
+     *
+     * @param next the {@code ?after=} value for the next page
+     * @param first the number of the oldest retained entry
+     * @param before the hash of the entry that precedes the first item, which that item's hash covers
+     */
+    public record AuditPage(
+            List<AuditEntry> items,
+            long next,
+            long first,
+            Bytes before,
+            Revision revision,
+            @Nullable Boolean stale) {}
+
+    public record HealthResponse(String status) {}
+
+    /**
+     * The response to a sealing key rotation.
+     *
+     * @param managers the managers that have the new key
+     */
+    public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
+
+    /**
+     * The response to setting the cluster time.
+     *
+     * @param letIn the nodes whose quarantine had expired because of the incorrect time
+     */
+    public record SetTimeResponse(Instant before, Instant now, List<NodeName> letIn) {}
+}

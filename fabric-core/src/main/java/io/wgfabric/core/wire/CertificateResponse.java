@@ -1,0 +1,13 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.core.crypto.CaCertificate;
+import java.util.List;
+
+/**
+ * The response to a certificate renewal request.
+ *
+ * @param certificate the new node certificate, in DER
+ * @param authorities the cluster's CAs, the active one first, in case the node missed a CA rotation
+ */
+public record CertificateResponse(Bytes certificate, List<CaCertificate> authorities) {}

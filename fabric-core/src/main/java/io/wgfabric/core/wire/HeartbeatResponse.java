@@ -1,0 +1,32 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A manager's response to a heartbeat.
+ *
+ * @param seen the node's WireGuard endpoint on the main interface slot, as observed by this manager; null if they have
+ *     no session
+ * @param duty null unless the node takes part in failover
+ * @param rest whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
+ *     if the node did not request this
+ */
+public record HeartbeatResponse(
+        @Nullable Endpoint seen,
+        @Nullable MonitoringAssignment duty,
+        @Nullable Boolean rest) {
+    /**
+     * Instructs a node to send a heartbeat every second, including a {@link Heartbeat.ForwardingReport}.
+     *
+     * @param networks the subnets that it shares with another router
+     * @param calls the devices of a failed gateway, with which this node must initiate a handshake
+     */
+    public record MonitoringAssignment(List<Prefix> networks, List<DeviceEndpoint> calls) {}
+
+    /** A device and its last known endpoint. */
+    public record DeviceEndpoint(NodeId device, Endpoint endpoint) {}
+}

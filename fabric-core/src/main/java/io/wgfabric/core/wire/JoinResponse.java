@@ -1,0 +1,40 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Node;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The response to a successful join request.
+ *
+ * @param certificate the node certificate, in DER
+ * @param authorities the cluster's CAs, the active one first; the token's CA pin matches one of them
+ * @param netmap the signed base netmap; null for a node that awaits approval
+ * @param deltas the subsequent deltas (see {@link SignedNetmap#deltas}); null if there are none
+ * @param sealingKey for managers only: the sealing key, which is sent only over TLS 1.3 with a server verified by the
+ *     CA pin
+ * @param replication for managers only: the other managers' Raft addresses, as {@code HOST:PORT}
+ */
+public record JoinResponse(
+        ClusterId cluster,
+        Node node,
+        Bytes certificate,
+        List<CaCertificate> authorities,
+        @Nullable String netmap,
+        @Nullable List<String> deltas,
+        @Nullable Bytes sealingKey,
+        List<String> replication) {
+    /** Returns the netmap with its deltas, or null for a node that awaits approval. */
+    public @Nullable SignedNetmap signedNetmap() {
+        return netmap == null ? null : new SignedNetmap(netmap, deltas == null ? List.of() : deltas);
+    }
+
+    @Override
+    public String toString() {
+        return "JoinAnswer[" + node.id() + "]";
+    }
+}

@@ -1,0 +1,17 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+
+/**
+ * The public details of an operator, without any secret.
+ *
+ * @param access {@code viewer}, {@code operator} or {@code admin}
+ */
+public record OperatorInfo(OperatorId id, String name, String access) {
+
+    public static OperatorInfo of(Operator operator) {
+        return new OperatorInfo(
+                operator.id(), operator.name(), operator.access().text());
+    }
+}

@@ -1,0 +1,24 @@
+package io.wgfabric.core.wire;
+
+import io.wgfabric.api.Bytes;
+import java.util.List;
+
+/**
+ * The response with a node's PSKs, sent only over TLS 1.3 and only to that node.
+ *
+ * @param keys the PSKs that the manager could derive; the node must request the missing ones again
+ */
+public record PresharedKeyResponse(List<IssuedKey> keys) {
+
+    /** @param key the 32-byte PSK */
+    public record IssuedKey(PresharedKeyRequest.PeerPair pair, Bytes key) {
+        @Override
+        public String toString() {
+            return "Given[" + pair + "]";
+        }
+    }
+
+    public PresharedKeyResponse {
+        keys = List.copyOf(keys);
+    }
+}
