@@ -36,23 +36,23 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link ReplicatedLog} of a cluster of managers: Raft over JGroups.
+ * The replicated {@link ReplicatedLog} of a manager cluster, implemented with Raft and exposed through JGroups.
  *
- * <p>The first member ever is started with {@link Builder#bootstrap()}. Every other one starts empty, as a learner: the
- * leader sends it log and snapshots, and {@link #addVoter} gives it a vote. After that a member takes everything from
- * its data directory; {@code bootstrap()} changes nothing then.
+ * <p>Start the first member with {@link Builder#bootstrap()}. Every other member starts as an empty learner: it
+ * receives the log and snapshots from the leader, and {@link #addVoter} promotes it. On later starts a member recovers
+ * from its data directory, and {@code bootstrap()} has no effect.
  *
- * <p>A voter whose data directory was lost may be started empty, without {@code bootstrap()}, under its old id. It has
- * its vote again by itself if a majority of the voters runs without it; otherwise remove it and add it again.
+ * <p>A voter that lost its data directory may restart empty under its old ID, without {@code bootstrap()}. It regains
+ * its vote automatically if the other voters form a quorum; otherwise remove it and add it again.
  *
- * <p>Continuations of the returned stages run on a thread of the log's; they must not block.
+ * <p>Callbacks on the returned stages run on an internal thread and must not block.
  */
 public final class JGroupsLog implements ReplicatedLog {
-    private final Member member;
+    private final Member node;
     private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
-    private JGroupsLog(Member member) {
-        this.member = member;
+    private JGroupsLog(Member node) {
+        this.node = node;
     }
 
     public static Builder builder() {
@@ -61,106 +61,109 @@ public final class JGroupsLog implements ReplicatedLog {
 
     @Override
     public void start(Replica replica) {
-        member.start(replica);
+        node.start(replica);
     }
 
     /**
-     * Starts the log with the state machine that {@code new RaftHandle(channel(), stateMachine)} was given. Users of
-     * jgroups-raft call this where they otherwise connect their channel.
+     * Starts the log with the state machine passed to {@code new RaftHandle(channel(), stateMachine)}. Users of
+     * jgroups-raft call this instead of connecting the channel.
      */
     public void start() {
-        StateMachine machine = Objects.requireNonNull(member.raft().stateMachine(), "the state machine is not set");
-        member.start(new StateMachineReplica(machine));
+        StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
+        node.start(new StateMachineReplica(stateMachine));
     }
 
     /**
-     * This member's channel, for a {@code RaftHandle}. It is connected by the start of the log and closed with the log.
+     * Returns this member's JGroups channel, for use with a {@code RaftHandle}. The log connects the channel on start
+     * and closes it on close.
      */
     public JChannel channel() {
-        return member.channel();
+        return node.channel();
     }
 
     @Override
     public CompletionStage<byte[]> append(byte[] command, Duration timeout) {
-        long began = System.nanoTime();
-        CompletableFuture<byte[]> answer = member.append(command, timeout);
-        var unused = answer.thenRun(() -> meter.commandApplied(System.nanoTime() - began));
-        return answer;
+        long startNanos = System.nanoTime();
+        CompletableFuture<byte[]> result = node.append(command, timeout);
+        var unused = result.thenRun(() -> meter.commandApplied(System.nanoTime() - startNanos));
+        return result;
     }
 
     @Override
     public CompletionStage<Void> barrier(Duration timeout) {
-        return member.barrier(timeout);
+        return node.barrier(timeout);
     }
 
     @Override
     public LogStatus status() {
-        return member.status();
+        return node.status();
     }
 
     @Override
     public long rejectedMessageCount() {
-        return member.refusals();
+        return node.refusals();
     }
 
     @Override
     public void setMetricsListener(LogMetricsListener newMeter) {
         meter = newMeter;
-        member.measure(newMeter);
+        node.measure(newMeter);
     }
 
     @Override
     public long snapshotBytes() {
-        return member.snapshotBytes();
+        return node.snapshotBytes();
     }
 
     @Override
     public void onStatusChange(Runnable listener) {
-        member.onStatusChange(listener);
+        node.onStatusChange(listener);
     }
 
     @Override
     public CompletionStage<Void> addVoter(String memberId, Duration timeout) {
-        return member.addVoter(memberId, timeout);
+        return node.addVoter(memberId, timeout);
     }
 
     @Override
     public CompletionStage<Void> removeVoter(String memberId, Duration timeout) {
-        return member.removeVoter(memberId, timeout);
+        return node.removeVoter(memberId, timeout);
     }
 
     @Override
     public void broadcast(byte[] datagram) {
-        member.broadcast(datagram);
+        node.broadcast(datagram);
     }
 
     @Override
     public void onBroadcast(BiConsumer<String, byte[]> listener) {
-        member.onBroadcast(listener);
+        node.onBroadcast(listener);
     }
 
     @Override
     public CompletionStage<Void> snapshot() {
-        return member.snapshot();
+        return node.snapshot();
     }
 
     /**
-     * Returns this member as the {@code RAFT} protocol of jgroups-raft: {@code setAsync}, {@code addServer},
-     * {@code leader()} and the like work on any member. Settings of that protocol's own log, such as {@code logDir},
-     * have no effect here.
+     * Returns this member as a jgroups-raft {@code RAFT} protocol. Methods such as {@code setAsync}, {@code addServer}
+     * and {@code leader()} work on any member. The protocol's own log settings, such as {@code logDir}, are ignored.
      */
     public RAFT raft() {
-        return member.raft();
+        return node.raft();
     }
 
     @Override
     public void close() {
-        member.close();
+        node.close();
     }
 
-    /** The settings of a member. Cluster, id, bind address, data directory and members are needed. */
+    /**
+     * Builder for a {@link JGroupsLog}. The cluster name, member ID, bind address, data directory and member addresses
+     * are required.
+     */
     public static final class Builder {
-        private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
+        private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
         private @Nullable String cluster;
         private long epoch = 1;
@@ -170,72 +173,71 @@ public final class JGroupsLog implements ReplicatedLog {
         private @Nullable Path directory;
         private @Nullable Supplier<List<InetSocketAddress>> members;
         private @Nullable SSLContext tls;
-        private Function<X509Certificate[], Optional<String>> speakers = Builder::memberOf;
-        private Predicate<String> admits = member -> true;
-        private Predicate<InetAddress> sources = address -> true;
+        private Function<X509Certificate[], Optional<String>> memberIdExtractor = Builder::memberIdOf;
+        private Predicate<String> memberFilter = node -> true;
+        private Predicate<InetAddress> sourceFilter = address -> true;
         private boolean plaintext;
         private boolean bootstrap;
         private RaftSettings settings = RaftSettings.standard();
         private long snapshotEntries = 20_000;
         private long snapshotBytes = 32L << 20;
-        private long keepEntries = 2_000;
+        private long retainedEntries = 2_000;
         private int maxPending = 8192;
 
         private Builder() {}
 
         /**
-         * Sets the cluster's name: 1 to 64 letters, digits, dots, dashes, underscores. This member does not talk to
-         * members of other clusters; so take something unique, such as the cluster's random id, and two clusters that
-         * were both bootstrapped can never meet.
+         * Sets the cluster name: 1 to 64 letters, digits, dots, dashes or underscores. Members of different clusters do
+         * not communicate, so a unique name, such as the random cluster ID, keeps separately bootstrapped clusters
+         * apart.
          */
         public Builder cluster(String name) {
-            cluster = checked(name);
+            cluster = checkName(name);
             return this;
         }
 
         /**
-         * Sets the cluster's epoch, which is 1 unless told otherwise. Members of different epochs never meet, so that
-         * members which a recovery left behind cannot mix with those that go on. The data belong to cluster and member,
-         * whatever the epoch.
+         * Sets the cluster epoch; the default is 1. Members in different epochs never connect, which fences off members
+         * that a recovery left behind. The data directory is tied to the cluster name and member ID, not to the epoch.
          */
-        public Builder epoch(long number) {
-            if (number < 1) {
+        public Builder epoch(long value) {
+            if (value < 1) {
                 throw new IllegalArgumentException("an epoch is at least 1");
             }
-            epoch = number;
+            epoch = value;
             return this;
         }
 
         /**
-         * Sets this member's id, of the same form as the cluster's name. It never changes, and no other member has it.
+         * Sets this member's ID, in the same format as the cluster name. The ID must be unique and must never change.
          */
         public Builder self(String id) {
-            self = checked(id);
+            self = checkName(id);
             return this;
         }
 
-        private static String checked(String name) {
-            if (!NAME.matcher(name).matches()) {
+        private static String checkName(String name) {
+            if (!NAME_PATTERN.matcher(name).matches()) {
                 throw new IllegalArgumentException("'" + name + "' is no name: 1 to 64 of A-Z a-z 0-9 . _ -");
             }
             return name;
         }
 
-        /** Sets the address to listen on: one TCP port. */
+        /** Sets the TCP address and port to listen on. */
         public Builder bind(InetSocketAddress address) {
             bind = address;
             return this;
         }
 
-        /** Sets the address that other members connect to, if it is not the bind address (NAT, containers). */
+        /** Sets the address that other members connect to, if it differs from the bind address (NAT, containers). */
         public Builder advertise(InetSocketAddress address) {
             advertised = address;
             return this;
         }
 
         /**
-         * Sets the directory of term, vote, log and snapshots; it is created if missing, and used by one process at a
-         * time.
+         * Sets the data directory for the term, vote, log and snapshots. It is created if missing and can be used by
+         * only one process at a time.
          */
         public Builder directory(Path path) {
             directory = path;
@@ -243,18 +245,18 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Sets the supplier of the members' addresses. It is asked again at each discovery, so they may change; it must
-         * not block.
+         * Sets the supplier of member addresses. It is called for every discovery round, so the addresses may change;
+         * it must not block.
          */
-        public Builder members(Supplier<List<InetSocketAddress>> current) {
-            members = current;
+        public Builder members(Supplier<List<InetSocketAddress>> supplier) {
+            members = supplier;
             return this;
         }
 
         /**
-         * Uses mutual TLS 1.3 with this context; its trust manager says whose certificates are good. A certificate
-         * speaks for the node of its {@link NodeIdentity}, or, if it has none, for the common name of its subject, and
-         * a member may speak in no other name.
+         * Enables mutual TLS 1.3; the context's trust manager decides which certificates are trusted. A member may only
+         * use the ID in its certificate: the node of its {@link NodeIdentity} or, if it has none, the subject's common
+         * name.
          */
         public Builder tls(SSLContext context) {
             tls = context;
@@ -262,39 +264,39 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Uses mutual TLS 1.3 as {@link #tls(SSLContext)} does, for certificates that name their member in another way,
-         * or that may cease to name one.
+         * Enables mutual TLS 1.3 like {@link #tls(SSLContext)}, with a custom mapping from certificates to member IDs
+         * that may change over time.
          *
-         * @param memberOf the member that a chain, its own certificate first, speaks for now. Asked ten times a second
-         *     for each connection, so it must be quick; a connection whose chain speaks for nobody any more is closed.
+         * @param extractor maps a certificate chain (leaf first) to the member that it currently identifies. Called ten
+         *     times per second for each connection, so it must be fast; if it returns empty, the connection is closed.
          */
-        public Builder tls(SSLContext context, Function<X509Certificate[], Optional<String>> memberOf) {
-            speakers = memberOf;
+        public Builder tls(SSLContext context, Function<X509Certificate[], Optional<String>> extractor) {
+            memberIdExtractor = extractor;
             return tls(context);
         }
 
         /**
-         * Limits the addresses from which members may connect; connections from elsewhere are closed before TLS.
-         * Without this call members may connect from anywhere.
+         * Restricts the source addresses from which members may connect; by default all are allowed. Other connections
+         * are closed before the TLS handshake.
          *
-         * @param addresses asked for each connection, on the event loop: it must not block
+         * @param filter called on the event loop for each connection; must not block
          */
-        public Builder sources(Predicate<InetAddress> addresses) {
-            sources = addresses;
+        public Builder allowedSources(Predicate<InetAddress> filter) {
+            sourceFilter = filter;
             return this;
         }
 
         /**
-         * Sets which members may speak to this one, by id; unless told otherwise, all whose certificate is good. It is
-         * asked for every message, so it must be quick, and its answer may change: a member that is shut out and has no
-         * vote loses its connections within 100 ms, and what it sends is dropped.
+         * Restricts which member IDs may send to this member; by default all with a trusted certificate may. The filter
+         * is called for every message, so it must be fast, and its result may change: a denied member that is not a
+         * voter is disconnected within 100 ms, and its messages are dropped.
          */
-        public Builder admit(Predicate<String> members) {
-            admits = members;
+        public Builder allowedMembers(Predicate<String> filter) {
+            memberFilter = filter;
             return this;
         }
 
-        private static Optional<String> memberOf(X509Certificate[] chain) {
+        private static Optional<String> memberIdOf(X509Certificate[] chain) {
             X509Certificate certificate = chain[0];
             return NodeIdentity.of(certificate)
                     .map(identity -> identity.node().text())
@@ -305,34 +307,34 @@ public final class JGroupsLog implements ReplicatedLog {
             try {
                 return new LdapName(certificate.getSubjectX500Principal().getName())
                         .getRdns().stream()
-                                .filter(part -> part.getType().equalsIgnoreCase("CN"))
-                                .map(part -> part.getValue().toString())
+                                .filter(rdn -> rdn.getType().equalsIgnoreCase("CN"))
+                                .map(rdn -> rdn.getValue().toString())
                                 .findFirst();
             } catch (InvalidNameException e) {
                 return Optional.empty();
             }
         }
 
-        /** Switches TLS off: for tests on the loopback address only. */
+        /** Disables TLS. Allowed only on the loopback address, for tests. */
         public Builder plaintext() {
             plaintext = true;
             return this;
         }
 
-        /** Makes this the first member of a new cluster, if its data directory is empty. */
+        /** Bootstraps a new cluster with this member as the only voter, if its data directory is empty. */
         public Builder bootstrap() {
             bootstrap = true;
             return this;
         }
 
         /**
-         * Fixes the timing: a follower campaigns after one to two times {@code election} without a leader; a leader
-         * shows itself every {@code heartbeat}, at least three times in {@code election}.
+         * Sets a fixed election timeout and heartbeat interval. A follower campaigns after one to two times
+         * {@code election} without a leader; {@code election} must be at least three times {@code heartbeat}.
          *
-         * <p>Not needed as a rule. Unless told so, the time begins at 300 ms, follows what is measured (round trips,
-         * silences of a living leader, elections that found nobody) up to 2.4 s and comes back by itself, and a time in
-         * which this process did not run does not count; heartbeats are sent every 60 ms, at rest every 100. With a
-         * fixed timing all time counts. Members may differ in this.
+         * <p>This is rarely needed. By default the timeout starts at 300 ms, adapts to round-trip times, heartbeat gaps
+         * and failed elections up to 2.4 s, and decays again; time during which this process was paused does not count.
+         * The default heartbeat interval is 60 ms, or 100 ms when idle. With fixed timing, pauses count too. Members
+         * may use different timings.
          */
         public Builder timing(Duration election, Duration heartbeat) {
             settings = settings.withFixedTiming(election.toMillis(), heartbeat.toMillis());
@@ -340,26 +342,28 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Takes a snapshot after this many applied entries or bytes, or up to a quarter sooner, so that not all members
-         * write theirs at once. 20,000, 32 MiB and 2,000 unless told otherwise.
+         * Takes a snapshot after this many applied entries or bytes, or up to 25% earlier so that members do not all
+         * snapshot at once. The defaults are 20,000 entries, 32 MiB and 2,000 retained entries.
          *
-         * @param keep the number of entries before a snapshot that stay in the log, so that a member that lags a little
-         *     needs no snapshot
+         * @param retained the number of entries before the snapshot to keep in the log, so that a slightly lagging
+         *     member needs no snapshot
          */
-        public Builder snapshotEvery(long entries, long bytes, long keep) {
+        public Builder snapshotEvery(long entries, long bytes, long retained) {
             snapshotEntries = entries;
             snapshotBytes = bytes;
-            keepEntries = keep;
+            retainedEntries = retained;
             return this;
         }
 
-        /** Limits how many appends of this member may wait; more are rejected. 8192 unless told otherwise. */
+        /**
+         * Sets the maximum number of pending appends on this member; further appends are rejected. The default is 8192.
+         */
         public Builder maxPending(int commands) {
             maxPending = commands;
             return this;
         }
 
-        /** Makes the log, and touches neither disk nor network; {@link ReplicatedLog#start} does. */
+        /** Creates the log. No disk or network I/O happens until {@link ReplicatedLog#start}. */
         public JGroupsLog build() {
             InetSocketAddress address = Objects.requireNonNull(bind, "bind");
             if (address.isUnresolved() || (advertised != null && advertised.isUnresolved())) {
@@ -378,7 +382,12 @@ public final class JGroupsLog implements ReplicatedLog {
                 }
             }
             Transport transport = new Transport(
-                    address, advertised, Objects.requireNonNull(members, "members"), context, speakers, sources);
+                    address,
+                    advertised,
+                    Objects.requireNonNull(members, "members"),
+                    context,
+                    memberIdExtractor,
+                    sourceFilter);
             return new JGroupsLog(new Member(
                     Objects.requireNonNull(cluster, "cluster"),
                     epoch,
@@ -387,9 +396,9 @@ public final class JGroupsLog implements ReplicatedLog {
                     bootstrap,
                     transport,
                     settings,
-                    new SnapshotPolicy(snapshotEntries, snapshotBytes, keepEntries).of(self),
+                    new SnapshotPolicy(snapshotEntries, snapshotBytes, retainedEntries).of(self),
                     maxPending,
-                    admits));
+                    memberFilter));
         }
     }
 }

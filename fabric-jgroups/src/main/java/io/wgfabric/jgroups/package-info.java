@@ -1,4 +1,6 @@
-/** The replicated log on JGroups. {@link io.wgfabric.jgroups.JGroupsLog} is the only entry point. */
+/**
+ * The Raft-replicated log and its JGroups integration. {@link io.wgfabric.jgroups.JGroupsLog} is the only entry point.
+ */
 @NullMarked
 package io.wgfabric.jgroups;
 

@@ -31,20 +31,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members with real JGroups on the loopback address. */
+/** Tests the replicated log with real members and JGroups on the loopback address. */
 @Tag("integration")
 class JGroupsLogTest {
     private Path directory = Path.of("");
-    private Cluster cluster = new Cluster(directory);
+    private TestCluster cluster = new TestCluster(directory);
 
     @BeforeEach
-    void open(@TempDir Path temporary) {
-        directory = temporary;
-        cluster = new Cluster(temporary);
+    void setUp(@TempDir Path tempDir) {
+        directory = tempDir;
+        cluster = new TestCluster(tempDir);
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         cluster.close();
     }
 
@@ -54,53 +54,53 @@ class JGroupsLogTest {
     }
 
     @Test
-    void firstMemberServesAlone_andKeepsItsStateOverARestart() throws Exception {
-        Cluster.Node a = cluster.first("a");
+    void singleMemberKeepsStateAcrossRestart() throws Exception {
+        TestCluster.TestMember a = cluster.bootstrap("a");
         assertEquals("1", a.append("one"));
         assertEquals("2", a.append("two"));
         cluster.stop("a");
-        Cluster.Node again = cluster.start("a");
-        await().atMost(Cluster.LONG).until(again::leads);
-        assertEquals("3", again.append("three"));
-        assertEquals(List.of("one", "two", "three"), again.replica().commands());
+        TestCluster.TestMember restarted = cluster.start("a");
+        await().atMost(TestCluster.TIMEOUT).until(restarted::isLeader);
+        assertEquals("3", restarted.append("three"));
+        assertEquals(List.of("one", "two", "three"), restarted.replica().commands());
     }
 
     @Test
-    void whatTheDiskTakesIsHeard() throws Exception {
-        Cluster.Node a = cluster.first("a");
-        List<String> heard = new CopyOnWriteArrayList<>();
+    void reportsLatenciesToMeter() throws Exception {
+        TestCluster.TestMember a = cluster.bootstrap("a");
+        List<String> events = new CopyOnWriteArrayList<>();
         a.log().setMetricsListener(new LogMetricsListener() {
             @Override
             public void entriesWritten(int entries, long nanos) {
-                heard.add("wrote " + entries + (nanos > 0 ? " in time" : " in none"));
+                events.add("wrote " + entries + (nanos > 0 ? " in time" : " in none"));
             }
 
             @Override
             public void snapshotWritten(long nanos) {
-                heard.add("snapshot" + (nanos > 0 ? " in time" : " in none"));
+                events.add("snapshot" + (nanos > 0 ? " in time" : " in none"));
             }
 
             @Override
             public void snapshotFailed() {
-                heard.add("no snapshot");
+                events.add("no snapshot");
             }
 
             @Override
             public void commandApplied(long nanos) {
-                heard.add("decided" + (nanos > 0 ? " in time" : " in none"));
+                events.add("decided" + (nanos > 0 ? " in time" : " in none"));
             }
         });
         assertEquals(0, a.log().snapshotBytes());
         a.append("one");
-        await().atMost(Cluster.LONG).until(() -> heard.equals(List.of("wrote 1 in time", "decided in time")));
+        await().atMost(TestCluster.TIMEOUT).until(() -> events.equals(List.of("wrote 1 in time", "decided in time")));
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("snapshot in time", heard.get(2));
+        assertEquals("snapshot in time", events.get(2));
         assertTrue(a.log().snapshotBytes() > 0);
     }
 
     @Test
-    void growsFromOneToThree_whileWriting() throws Exception {
-        Cluster.Node a = cluster.first("a");
+    void growsFromOneToThreeVotersUnderLoad() throws Exception {
+        TestCluster.TestMember a = cluster.bootstrap("a");
         AtomicBoolean writing = new AtomicBoolean(true);
         CompletableFuture<List<String>> writer = CompletableFuture.supplyAsync(() -> {
             List<String> acknowledged = new ArrayList<>();
@@ -115,99 +115,103 @@ class JGroupsLogTest {
             }
             return acknowledged;
         });
-        Cluster.Node b = cluster.start("b");
-        await().atMost(Cluster.LONG).until(() -> b.replica().size() > 0);
-        assertTrue(Cluster.hasRole(b, LogStatus.Role.LEARNER));
+        TestCluster.TestMember b = cluster.start("b");
+        await().atMost(TestCluster.TIMEOUT).until(() -> b.replica().size() > 0);
+        assertTrue(TestCluster.hasRole(b, LogStatus.Role.LEARNER));
         a.addVoter("b");
-        Cluster.Node c = cluster.start("c");
+        TestCluster.TestMember c = cluster.start("c");
         b.addVoter("c");
         writing.set(false);
         List<String> acknowledged = writer.get(20, TimeUnit.SECONDS);
         assertEquals(Set.of("a", "b", "c"), a.log().status().voters());
         assertEquals(acknowledged.size() + 1, Integer.parseInt(c.append("last")));
-        cluster.agree();
+        cluster.awaitConvergence();
         assertEquals(acknowledged, c.replica().commands().subList(0, acknowledged.size()));
     }
 
     @Test
-    void whenLeaderCloses_thenItHandsOver_andWritesGoOn() throws Exception {
-        Cluster.Node a = cluster.grow("a", "b", "c");
+    void closingLeaderTransfersLeadership() throws Exception {
+        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
         a.append("one");
         cluster.stop("a");
-        Cluster.Node b = cluster.node("b");
+        TestCluster.TestMember b = cluster.node("b");
         assertEquals("2", b.append("two"));
-        Cluster.Node again = cluster.start("a");
-        again.barrier();
-        assertEquals(List.of("one", "two"), again.replica().commands());
-        assertEquals(Set.of("a", "b", "c"), again.log().status().voters());
+        TestCluster.TestMember restarted = cluster.start("a");
+        restarted.barrier();
+        assertEquals(List.of("one", "two"), restarted.replica().commands());
+        assertEquals(Set.of("a", "b", "c"), restarted.log().status().voters());
     }
 
     @Test
-    void wholeClusterRestarts_withWhatItKnew() throws Exception {
-        cluster.grow("a", "b", "c").append("one");
+    void fullClusterRestartPreservesState() throws Exception {
+        cluster.startVoters("a", "b", "c").append("one");
         List.of("a", "b", "c").forEach(cluster::stop);
-        Cluster.Node b = cluster.start("b");
-        LogException alone = failure(
+        TestCluster.TestMember b = cluster.start("b");
+        LogException noQuorum = failure(
                 b.log().append("alone".getBytes(UTF_8), Duration.ofSeconds(1)).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, alone.outcome(), alone.toString());
-        Cluster.Node c = cluster.start("c");
+        assertSame(LogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
+        TestCluster.TestMember c = cluster.start("c");
         assertEquals("2", c.append("two"));
         b.barrier();
         assertEquals(List.of("one", "two"), b.replica().commands());
     }
 
     @Test
-    void joiningMember_getsASnapshot_whenTheLogIsCompacted() throws Exception {
-        Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().snapshotEvery(100, 1 << 20, 10));
-        await().atMost(Cluster.LONG).until(a::leads);
+    void newMemberReceivesSnapshotWhenLogIsCompacted() throws Exception {
+        TestCluster.TestMember a =
+                cluster.start("a", builder -> builder.bootstrap().snapshotEvery(100, 1 << 20, 10));
+        await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
         String large = "x".repeat(20_000);
         for (int i = 0; i < 130; i++) {
             a.append(i + large);
         }
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
         a.append("after");
-        Cluster.Node b = cluster.start("b");
+        TestCluster.TestMember b = cluster.start("b");
         a.addVoter("b");
-        cluster.agree();
-        assertEquals(1, b.replica().restores());
+        cluster.awaitConvergence();
+        assertEquals(1, b.replica().restoreCount());
         assertEquals(131, b.replica().size());
         cluster.stop("b");
         a.log().append("while away".getBytes(UTF_8), Duration.ofMillis(100));
-        Cluster.Node again = cluster.start("b");
-        again.barrier();
-        assertTrue(again.replica().size() >= 131, "after a restart the snapshot is there");
-        assertEquals(Set.of("a", "b"), again.log().status().voters());
+        TestCluster.TestMember restarted = cluster.start("b");
+        restarted.barrier();
+        assertTrue(restarted.replica().size() >= 131, "after a restart the snapshot is there");
+        assertEquals(Set.of("a", "b"), restarted.log().status().voters());
     }
 
     @Test
-    void snapshotsAreTakenByThemselves_andTheLogStaysSmall() throws Exception {
-        Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().snapshotEvery(200, 1 << 20, 10));
-        await().atMost(Cluster.LONG).until(a::leads);
-        List<CompletableFuture<byte[]>> all = new ArrayList<>();
+    void takesSnapshotsAutomatically() throws Exception {
+        TestCluster.TestMember a =
+                cluster.start("a", builder -> builder.bootstrap().snapshotEvery(200, 1 << 20, 10));
+        await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+        List<CompletableFuture<byte[]>> futures = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
-            all.add(a.log().append(("c" + i).getBytes(UTF_8), Cluster.LONG).toCompletableFuture());
+            futures.add(a.log()
+                    .append(("c" + i).getBytes(UTF_8), TestCluster.TIMEOUT)
+                    .toCompletableFuture());
         }
-        CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0])).get(20, TimeUnit.SECONDS);
-        await().atMost(Cluster.LONG).until(() -> {
+        CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get(20, TimeUnit.SECONDS);
+        await().atMost(TestCluster.TIMEOUT).until(() -> {
             try (var files = Files.list(directory.resolve("a"))) {
                 return files.anyMatch(file -> file.toString().endsWith(".snapshot"));
             }
         });
         cluster.stop("a");
-        Cluster.Node again = cluster.start("a");
-        assertEquals(1, again.replica().restores());
-        await().atMost(Cluster.LONG).until(again::leads);
-        assertEquals("2001", again.append("last"));
+        TestCluster.TestMember restarted = cluster.start("a");
+        assertEquals(1, restarted.replica().restoreCount());
+        await().atMost(TestCluster.TIMEOUT).until(restarted::isLeader);
+        assertEquals("2001", restarted.append("last"));
         assertEquals(
                 IntStream.range(0, 2000).mapToObj(i -> "c" + i).toList(),
-                again.replica().commands().subList(0, 2000));
+                restarted.replica().commands().subList(0, 2000));
     }
 
     @Test
-    void forwardedAppends_areAppliedHereWhenTheyComplete() throws Exception {
-        cluster.grow("a", "b", "c");
-        Cluster.Node b = cluster.node("b");
-        assertFalse(b.leads());
+    void forwardedAppendIsAppliedLocallyBeforeCompleting() throws Exception {
+        cluster.startVoters("a", "b", "c");
+        TestCluster.TestMember b = cluster.node("b");
+        assertFalse(b.isLeader());
         for (int i = 1; i <= 20; i++) {
             assertEquals(Integer.toString(i), b.append("forwarded " + i));
             assertEquals(i, b.replica().size());
@@ -215,111 +219,119 @@ class JGroupsLogTest {
     }
 
     @Test
-    void barrierOnAnyMember_seesWhatWasAcknowledgedBefore() throws Exception {
-        Cluster.Node a = cluster.grow("a", "b", "c");
+    void barrierOnFollowerSeesAcknowledgedWrites() throws Exception {
+        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
         for (int i = 1; i <= 20; i++) {
             a.append("write " + i);
-            Cluster.Node reader = cluster.node(i % 2 == 0 ? "b" : "c");
+            TestCluster.TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
             reader.barrier();
             assertEquals(i, reader.replica().size());
         }
     }
 
     @Test
-    void removedVoter_noLongerCounts_andALeaderThatRemovesItselfHandsOver() throws Exception {
-        Cluster.Node a = cluster.grow("a", "b", "c");
-        a.log().removeVoter("a", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
-        await().atMost(Cluster.LONG)
+    void removesVotersIncludingLeaderButNotLastVoter() throws Exception {
+        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        a.log().removeVoter("a", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+        await().atMost(TestCluster.TIMEOUT)
                 .until(() -> cluster.node("b").log().status().voters().equals(Set.of("b", "c")));
         cluster.stop("a");
-        Cluster.Node leader = cluster.leader();
+        TestCluster.TestMember leader = cluster.leader();
         assertTrue(Set.of("b", "c").contains(leader.id()));
         assertEquals("1", leader.append("without a"));
         String other = leader.id().equals("b") ? "c" : "b";
-        leader.log().removeVoter(other, Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+        leader.log()
+                .removeVoter(other, TestCluster.TIMEOUT)
+                .toCompletableFuture()
+                .get(15, TimeUnit.SECONDS);
         cluster.stop(other);
         assertEquals("2", leader.append("alone"));
-        LogException last =
-                failure(leader.log().removeVoter(leader.id(), Cluster.LONG).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, last.outcome());
+        LogException lastVoterFailure = failure(
+                leader.log().removeVoter(leader.id(), TestCluster.TIMEOUT).toCompletableFuture());
+        assertSame(LogException.Outcome.NOT_APPLIED, lastVoterFailure.outcome());
     }
 
     @Test
-    void minorityAcknowledgesNothing_andEveryFutureEnds() throws Exception {
-        Cluster.Node a = cluster.grow("a", "b");
+    void requestsFailWithoutQuorum() throws Exception {
+        TestCluster.TestMember a = cluster.startVoters("a", "b");
         a.append("one");
         cluster.stop("b");
-        LogException refused = failure(
+        LogException rejection = failure(
                 a.log().append("two".getBytes(UTF_8), Duration.ofSeconds(2)).toCompletableFuture());
-        assertTrue(String.valueOf(refused.getMessage()).contains("timeout"), refused.toString());
-        LogException unread = failure(a.log().barrier(Duration.ofSeconds(1)).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, unread.outcome());
+        assertTrue(String.valueOf(rejection.getMessage()).contains("timeout"), rejection.toString());
+        LogException readFailure =
+                failure(a.log().barrier(Duration.ofSeconds(1)).toCompletableFuture());
+        assertSame(LogException.Outcome.NOT_APPLIED, readFailure.outcome());
         assertEquals(1, a.replica().size());
     }
 
     @Test
-    void throwingReplica_haltsTheMember() throws Exception {
-        Cluster.Node a = cluster.first("a");
+    void replicaExceptionHaltsMember() throws Exception {
+        TestCluster.TestMember a = cluster.bootstrap("a");
         a.append("one");
         a.replica().failWith(new IllegalStateException("no such command"));
-        LogException failed =
-                failure(a.log().append("two".getBytes(UTF_8), Cluster.LONG).toCompletableFuture());
-        assertSame(LogException.Outcome.UNKNOWN, failed.outcome());
-        await().atMost(Cluster.LONG).until(() -> a.replica().haltedBy() != null);
+        LogException applyFailure = failure(
+                a.log().append("two".getBytes(UTF_8), TestCluster.TIMEOUT).toCompletableFuture());
+        assertSame(LogException.Outcome.UNKNOWN, applyFailure.outcome());
+        await().atMost(TestCluster.TIMEOUT).until(() -> a.replica().haltCause() != null);
         assertSame(LogStatus.Role.HALTED, a.log().status().role());
-        LogException later =
-                failure(a.log().append("three".getBytes(UTF_8), Cluster.LONG).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, later.outcome());
+        LogException laterFailure = failure(
+                a.log().append("three".getBytes(UTF_8), TestCluster.TIMEOUT).toCompletableFuture());
+        assertSame(LogException.Outcome.NOT_APPLIED, laterFailure.outcome());
     }
 
     @Test
-    void tooManyWaitingAppends_areRejected() throws Exception {
-        Cluster.Node a = cluster.start("a", builder -> builder.maxPending(5)); // no bootstrap: nobody leads
+    void rejectsAppendsBeyondLimits() throws Exception {
+        TestCluster.TestMember a =
+                cluster.start("a", builder -> builder.maxPending(5)); // not bootstrapped, so there is no leader
         AtomicInteger rejected = new AtomicInteger();
         for (int i = 0; i < 8; i++) {
-            a.log().append(new byte[] {1}, Duration.ofSeconds(1)).whenComplete((answer, error) -> {
-                if (error instanceof LogException known && known.outcome() == LogException.Outcome.NOT_APPLIED) {
+            a.log().append(new byte[] {1}, Duration.ofSeconds(1)).whenComplete((result, error) -> {
+                if (error instanceof LogException logException
+                        && logException.outcome() == LogException.Outcome.NOT_APPLIED) {
                     rejected.incrementAndGet();
                 }
             });
         }
         assertEquals(3, rejected.get());
-        await().atMost(Cluster.LONG).until(() -> rejected.get() == 8);
-        assertTrue(failure(a.log().append(new byte[(1 << 20) + 1], Cluster.LONG).toCompletableFuture())
+        await().atMost(TestCluster.TIMEOUT).until(() -> rejected.get() == 8);
+        assertTrue(failure(a.log()
+                        .append(new byte[(1 << 20) + 1], TestCluster.TIMEOUT)
+                        .toCompletableFuture())
                 .toString()
                 .contains("at most"));
     }
 
     @Test
-    void datagramsReachTheOthers_andOnlyThem() throws Exception {
-        Cluster.Node a = cluster.grow("a", "b", "c");
-        List<String> heard = new CopyOnWriteArrayList<>();
+    void broadcastReachesAllMembersExceptSender() throws Exception {
+        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        List<String> events = new CopyOnWriteArrayList<>();
         for (String id : List.of("a", "b", "c")) {
-            cluster.node(id).log().onBroadcast((from, bytes) -> heard.add(from + ">" + id + ":" + bytes.length));
+            cluster.node(id).log().onBroadcast((from, bytes) -> events.add(from + ">" + id + ":" + bytes.length));
         }
         a.log().broadcast(new byte[200_000]);
-        await().atMost(Cluster.LONG).until(() -> heard.size() == 2);
-        assertEquals(Set.of("a>b:200000", "a>c:200000"), Set.copyOf(heard));
+        await().atMost(TestCluster.TIMEOUT).until(() -> events.size() == 2);
+        assertEquals(Set.of("a>b:200000", "a>c:200000"), Set.copyOf(events));
     }
 
     @Test
-    void statusListenersHearOfChanges_andOneDirectoryIsOneMember() throws Exception {
-        Cluster.Node a = cluster.first("a");
+    void notifiesStatusListenersAndLocksDataDirectory() throws Exception {
+        TestCluster.TestMember a = cluster.bootstrap("a");
         AtomicInteger changes = new AtomicInteger();
         a.log().onStatusChange(changes::incrementAndGet);
         cluster.start("b");
-        await().atMost(Cluster.LONG)
+        await().atMost(TestCluster.TIMEOUT)
                 .until(() -> changes.get() > 0 && a.log().status().connected().equals(Set.of("a", "b")));
         JGroupsLog second = JGroupsLog.builder()
                 .cluster(cluster.name())
                 .self("a")
-                .bind(Ports.free())
+                .bind(TestPorts.allocate())
                 .directory(directory.resolve("a"))
                 .members(List::of)
                 .plaintext()
                 .build();
-        LogException refused = assertThrows(LogException.class, () -> second.start(new Recorder()));
-        assertTrue(String.valueOf(refused.getMessage()).contains("in use"), refused.toString());
+        LogException rejection = assertThrows(LogException.class, () -> second.start(new RecordingReplica()));
+        assertTrue(String.valueOf(rejection.getMessage()).contains("in use"), rejection.toString());
         second.close();
     }
 }

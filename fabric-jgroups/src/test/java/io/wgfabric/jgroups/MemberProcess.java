@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A member in a process of its own, which can be killed as a machine dies. It ends when its input is closed. */
+/**
+ * Runs a Raft member in a child process that can be killed to simulate a machine failure. The process exits when its
+ * standard input is closed.
+ */
 public final class MemberProcess implements AutoCloseable {
     private final Process process;
 
@@ -21,8 +24,8 @@ public final class MemberProcess implements AutoCloseable {
             String id,
             InetSocketAddress bind,
             Path directory,
-            boolean first,
-            List<InetSocketAddress> all)
+            boolean bootstrap,
+            List<InetSocketAddress> addresses)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -37,8 +40,8 @@ public final class MemberProcess implements AutoCloseable {
                 id,
                 Integer.toString(bind.getPort()),
                 directory.toString(),
-                Boolean.toString(first)));
-        all.forEach(address -> command.add(Integer.toString(address.getPort())));
+                Boolean.toString(bootstrap)));
+        addresses.forEach(address -> command.add(Integer.toString(address.getPort())));
         File log = directory.resolveSibling(id + ".log").toFile();
         return new MemberProcess(new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -46,12 +49,12 @@ public final class MemberProcess implements AutoCloseable {
                 .start());
     }
 
-    /** Kills the process, as {@code kill -9} does. */
+    /** Kills the process, like {@code kill -9}. */
     public void kill() {
         process.destroyForcibly();
     }
 
-    /** Stops it for a while, as a stalled machine does. */
+    /** Suspends the process to simulate a stalled machine. */
     void pause() throws IOException, InterruptedException {
         signal("-STOP");
     }
@@ -71,24 +74,24 @@ public final class MemberProcess implements AutoCloseable {
 
     public static void main(String[] args) throws IOException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
-        List<InetSocketAddress> all = new ArrayList<>();
+        List<InetSocketAddress> addresses = new ArrayList<>();
         for (int i = 5; i < args.length; i++) {
-            all.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
+            addresses.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
         }
         JGroupsLog.Builder builder = JGroupsLog.builder()
                 .cluster(args[0])
                 .self(args[1])
                 .bind(new InetSocketAddress(loopback, Integer.parseInt(args[2])))
                 .directory(Path.of(args[3]))
-                .members(() -> all)
+                .members(() -> addresses)
                 .plaintext();
         if (Boolean.parseBoolean(args[4])) {
             builder.bootstrap();
         }
         try (JGroupsLog log = builder.build()) {
-            log.start(new Recorder());
+            log.start(new RecordingReplica());
             while (System.in.read() >= 0) {
-                // until the parent goes away
+                // block until the parent exits
             }
         }
     }

@@ -20,25 +20,26 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("integration")
 class MutualTlsTest {
-    /** The most strangers to which a member listens at once. */
-    private static final int PLACES = 32;
+    /** The maximum number of unauthenticated connections that a member keeps open. */
+    private static final int MAX_PENDING_HANDSHAKES = 32;
 
     @Test
-    void membersOfTheAuthority_workTogether_andOthersStayOutside(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
-        SSLContext contextA = authority.member("a");
-        SSLContext contextB = authority.member("b");
-        SSLContext stranger = new Certificates("theirs").member("d");
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(Cluster.LONG).until(a::leads);
+    void onlyMembersWithTrustedCertificatesConnect(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
+        SSLContext contextA = ca.contextFor("a");
+        SSLContext contextB = ca.contextFor("b");
+        SSLContext untrusted = new TestCertificateAuthority("theirs").contextFor("d");
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a =
+                    cluster.start("a", builder -> builder.bootstrap().tls(contextA));
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
-            Cluster.Node c = cluster.start("c");
-            Cluster.Node d = cluster.start("d", builder -> builder.tls(stranger));
+            TestCluster.TestMember c = cluster.start("c");
+            TestCluster.TestMember d = cluster.start("d", builder -> builder.tls(untrusted));
             assertEquals("1", a.append("secret"));
             await().during(Duration.ofSeconds(2))
-                    .atMost(Cluster.LONG)
+                    .atMost(TestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a", "b"))
                             && c.log().status().connected().equals(Set.of("c"))
                             && d.log().status().connected().equals(Set.of("d")));
@@ -47,93 +48,94 @@ class MutualTlsTest {
         }
     }
 
-    /** A member does so for example when it has just been started on a busy machine. */
+    /** A member that has just started on a busy machine may accept connections without responding. */
     @Test
-    void memberThatAcceptsConnectionsAndSaysNothing_holdsUpNobody(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
-        SSLContext contextA = authority.member("a");
-        SSLContext contextB = authority.member("b");
-        SSLContext contextC = authority.member("c");
-        InetSocketAddress place = Ports.free();
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(Cluster.LONG).until(a::leads);
+    void unresponsiveMemberDoesNotBlockWrites(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
+        SSLContext contextA = ca.contextFor("a");
+        SSLContext contextB = ca.contextFor("b");
+        SSLContext contextC = ca.contextFor("c");
+        InetSocketAddress address = TestPorts.allocate();
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a =
+                    cluster.start("a", builder -> builder.bootstrap().tls(contextA));
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
-            cluster.addresses().add(place);
-            cluster.start("c", builder -> builder.bind(place).tls(contextC));
+            cluster.addresses().add(address);
+            cluster.start("c", builder -> builder.bind(address).tls(contextC));
             a.addVoter("c");
             cluster.stop("c");
-            try (ServerSocket mute = new ServerSocket()) {
-                mute.setReuseAddress(true);
-                mute.bind(place);
+            try (ServerSocket silent = new ServerSocket()) {
+                silent.setReuseAddress(true);
+                silent.bind(address);
                 await().during(Duration.ofSeconds(3))
-                        .atMost(Cluster.LONG)
+                        .atMost(TestCluster.TIMEOUT)
                         .until(() -> !a.append("more").isEmpty());
             }
         }
     }
 
-    /**
-     * The strangers' connections are opened anew as they are dropped, always more than there are places for newcomers.
-     */
+    /** The test keeps opening idle connections, so that they always exceed the limit on pending handshakes. */
     @Test
-    void strangersThatSayNothing_keepNoRestartedMemberOut(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
-        SSLContext contextA = authority.member("a");
-        SSLContext contextB = authority.member("b");
-        List<Socket> mute = new ArrayList<>();
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(Cluster.LONG).until(a::leads);
-            InetSocketAddress place = cluster.addresses().get(0);
+    void idleConnectionFloodDoesNotBlockRestartedMember(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
+        SSLContext contextA = ca.contextFor("a");
+        SSLContext contextB = ca.contextFor("b");
+        List<Socket> silent = new ArrayList<>();
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a =
+                    cluster.start("a", builder -> builder.bootstrap().tls(contextA));
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            InetSocketAddress address = cluster.addresses().get(0);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
             cluster.stop("b");
-            await().atMost(Cluster.LONG)
+            await().atMost(TestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a")));
-            for (int i = 0; i < 2 * PLACES; i++) {
-                mute.add(new Socket(place.getAddress(), place.getPort()));
+            for (int i = 0; i < 2 * MAX_PENDING_HANDSHAKES; i++) {
+                silent.add(new Socket(address.getAddress(), address.getPort()));
             }
             cluster.start("b", builder -> builder.tls(contextB));
-            await().atMost(Cluster.LONG).until(() -> {
-                for (int i = 0; i < PLACES / 4; i++) {
-                    mute.add(new Socket(place.getAddress(), place.getPort()));
+            await().atMost(TestCluster.TIMEOUT).until(() -> {
+                for (int i = 0; i < MAX_PENDING_HANDSHAKES / 4; i++) {
+                    silent.add(new Socket(address.getAddress(), address.getPort()));
                 }
                 return a.log().status().connected().equals(Set.of("a", "b"));
             });
             assertEquals("1", a.append("one"));
         } finally {
-            for (Socket socket : mute) {
+            for (Socket socket : silent) {
                 socket.close();
             }
         }
     }
 
     @Test
-    void withoutTls_onlyTheLoopbackAddressIsAllowed(@TempDir Path directory) {
+    void plaintextIsAllowedOnlyOnLoopback(@TempDir Path directory) {
         JGroupsLog.Builder builder =
                 JGroupsLog.builder().cluster("x").self("a").directory(directory).members(List::of);
-        assertThrows(LogException.class, () -> builder.bind(Ports.free()).build());
+        assertThrows(
+                LogException.class, () -> builder.bind(TestPorts.allocate()).build());
         builder.plaintext();
         assertThrows(
                 LogException.class, () -> builder.bind(new InetSocketAddress(1)).build());
     }
 
     @Test
-    void memberThatListensEverywhere_isReachedAtItsAdvertisedAddress(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
-        SSLContext contextA = authority.member("a");
-        SSLContext contextB = authority.member("b");
-        InetSocketAddress advertised = Ports.free();
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start(
+    void wildcardBoundMemberIsReachedAtAdvertisedAddress(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
+        SSLContext contextA = ca.contextFor("a");
+        SSLContext contextB = ca.contextFor("b");
+        InetSocketAddress advertised = TestPorts.allocate();
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a = cluster.start(
                     "a",
                     builder -> builder.bootstrap()
                             .bind(new InetSocketAddress(advertised.getPort()))
                             .advertise(advertised)
                             .tls(contextA));
-            await().atMost(Cluster.LONG).until(a::leads);
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
             cluster.addresses().clear();
             cluster.addresses().add(advertised);
             cluster.start("b", builder -> builder.tls(contextB));

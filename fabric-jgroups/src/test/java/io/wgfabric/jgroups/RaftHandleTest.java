@@ -31,16 +31,19 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs counters, written as users of jgroups-raft write them, on our protocol. */
+/** Tests the jgroups-raft {@code RaftHandle} API on our protocol, using a typical counter state machine. */
 class RaftHandleTest {
 
-    /** {@code name} adds one and answers the new value; {@code !} throws; {@code ?} answers nothing. */
-    private static final class Counters implements StateMachine {
+    /**
+     * A state machine of named counters. A name increments that counter and returns its value, {@code !} throws, and
+     * {@code ?} returns null.
+     */
+    private static final class CounterStateMachine implements StateMachine {
         private final TreeMap<String, Integer> values = new TreeMap<>();
-        private int loads;
+        private int restoreCount;
 
         @Override
-        public synchronized byte @Nullable [] apply(byte[] data, int offset, int length, boolean wantsAnswer) {
+        public synchronized byte @Nullable [] apply(byte[] data, int offset, int length, boolean serializeResponse) {
             String name = new String(data, offset, length, UTF_8);
             if (name.equals("!")) {
                 throw new IllegalArgumentException("no such counter");
@@ -54,9 +57,9 @@ class RaftHandleTest {
 
         @Override
         public synchronized void readContentFrom(DataInput in) throws IOException {
-            loads++;
+            restoreCount++;
             values.clear();
-            for (int left = in.readInt(); left > 0; left--) {
+            for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 values.put(in.readUTF(), in.readInt());
             }
         }
@@ -64,9 +67,9 @@ class RaftHandleTest {
         @Override
         public synchronized void writeContentTo(DataOutput out) throws IOException {
             out.writeInt(values.size());
-            for (var one : values.entrySet()) {
-                out.writeUTF(one.getKey());
-                out.writeInt(one.getValue());
+            for (var entry : values.entrySet()) {
+                out.writeUTF(entry.getKey());
+                out.writeInt(entry.getValue());
             }
         }
 
@@ -74,24 +77,25 @@ class RaftHandleTest {
             return values.getOrDefault(name, 0);
         }
 
-        synchronized int loads() {
-            return loads;
+        synchronized int restoreCount() {
+            return restoreCount;
         }
     }
 
-    private record Member(JGroupsLog log, Counters counters, RaftHandle handle) {
-        int add(String name) throws Exception {
+    private record TestMember(JGroupsLog log, CounterStateMachine counters, RaftHandle handle) {
+        int increment(String name) throws Exception {
             byte[] bytes = name.getBytes(UTF_8);
             return ByteBuffer.wrap(handle.set(bytes, 0, bytes.length, 10, TimeUnit.SECONDS))
                     .getInt();
         }
     }
 
-    private final List<InetSocketAddress> ports = List.of(Ports.free(), Ports.free(), Ports.free());
-    private final List<JGroupsLog> open = new ArrayList<>();
+    private final List<InetSocketAddress> ports =
+            List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
+    private final List<JGroupsLog> openLogs = new ArrayList<>();
     private final String name = "handle-" + Long.toHexString(System.nanoTime());
 
-    private Member prepare(Path directory, String id) {
+    private TestMember prepare(Path directory, String id) {
         JGroupsLog.Builder builder = JGroupsLog.builder()
                 .cluster(name)
                 .self(id)
@@ -100,79 +104,79 @@ class RaftHandleTest {
                 .members(() -> ports)
                 .plaintext();
         JGroupsLog log = (id.equals("a") ? builder.bootstrap() : builder).build();
-        open.add(log);
-        Counters counters = new Counters();
-        return new Member(log, counters, new RaftHandle(log.channel(), counters));
+        openLogs.add(log);
+        CounterStateMachine counters = new CounterStateMachine();
+        return new TestMember(log, counters, new RaftHandle(log.channel(), counters));
     }
 
-    private Member start(Path directory, String id) {
-        Member member = prepare(directory, id);
+    private TestMember start(Path directory, String id) {
+        TestMember member = prepare(directory, id);
         member.log().start();
         return member;
     }
 
     @AfterEach
-    void close() {
-        open.forEach(JGroupsLog::close);
+    void tearDown() {
+        openLogs.forEach(JGroupsLog::close);
     }
 
     @Test
-    void handleOfAnyMember_setsAndGrows_overARestartAndASnapshot(@TempDir Path directory) throws Exception {
-        Member a = prepare(directory, "a");
+    void handleWorksAcrossMembershipChangesSnapshotsAndRestarts(@TempDir Path directory) throws Exception {
+        TestMember a = prepare(directory, "a");
         List<Role> roles = new CopyOnWriteArrayList<>();
         a.handle().addRoleListener(roles::add);
         a.log().start();
-        await().atMost(Cluster.LONG).until(a.handle()::isLeader);
-        await().atMost(Cluster.LONG).until(() -> roles.contains(Role.Leader));
+        await().atMost(TestCluster.TIMEOUT).until(a.handle()::isLeader);
+        await().atMost(TestCluster.TIMEOUT).until(() -> roles.contains(Role.Leader));
         assertEquals("a", a.handle().raftId());
         for (int i = 1; i <= 20; i++) {
-            assertEquals(i, a.add("hits"));
+            assertEquals(i, a.increment("hits"));
         }
         a.handle().snapshot();
         assertTrue(a.handle().logSize() > 0);
-        Member b = start(directory, "b");
+        TestMember b = start(directory, "b");
         a.handle().addServer("b").get(10, TimeUnit.SECONDS);
-        Member c = start(directory, "c");
+        TestMember c = start(directory, "c");
         b.handle().addServer("c").get(10, TimeUnit.SECONDS);
         assertFalse(c.handle().isLeader());
-        assertEquals(21, c.add("hits"), "a follower is as good");
+        assertEquals(21, c.increment("hits"), "a follower is as good");
         assertEquals(21, c.counters().value("hits"));
-        byte[] none = "?".getBytes(UTF_8);
-        assertNull(b.handle().setAsync(none, 0, none.length).get(10, TimeUnit.SECONDS));
-        byte[] answer = b.handle().setAsync("xhitsx".getBytes(UTF_8), 1, 4).get(10, TimeUnit.SECONDS);
-        assertArrayEquals(ByteBuffer.allocate(4).putInt(22).array(), answer);
-        await().atMost(Cluster.VIEW_TIMEOUT)
+        byte[] nullCommand = "?".getBytes(UTF_8);
+        assertNull(b.handle().setAsync(nullCommand, 0, nullCommand.length).get(10, TimeUnit.SECONDS));
+        byte[] result = b.handle().setAsync("xhitsx".getBytes(UTF_8), 1, 4).get(10, TimeUnit.SECONDS);
+        assertArrayEquals(ByteBuffer.allocate(4).putInt(22).array(), result);
+        await().atMost(TestCluster.VIEW_TIMEOUT)
                 .until(() -> a.log().channel().getAddress().equals(c.handle().leader()));
 
         c.log().close();
         for (int i = 0; i < 3000; i++) {
             var unused = a.handle().setAsync("hits".getBytes(UTF_8), 0, 4);
         }
-        assertEquals(3023, a.add("hits"));
+        assertEquals(3023, a.increment("hits"));
         a.handle().snapshot();
-        Member again = start(directory, "c");
-        await().atMost(Cluster.LONG).until(() -> again.counters().value("hits") == 3023);
-        assertEquals(3024, again.add("hits"));
-        assertEquals(1, again.counters().loads(), "what it missed came as a snapshot");
-        assertEquals(3024, again.counters().value("hits"));
+        TestMember restarted = start(directory, "c");
+        await().atMost(TestCluster.TIMEOUT).until(() -> restarted.counters().value("hits") == 3023);
+        assertEquals(3024, restarted.increment("hits"));
+        assertEquals(1, restarted.counters().restoreCount(), "what it missed came as a snapshot");
+        assertEquals(3024, restarted.counters().value("hits"));
     }
 
     @Test
-    void machineThatThrows_haltsItsMember(@TempDir Path directory) {
-        Member a = start(directory, "a");
-        await().atMost(Cluster.LONG).until(a.handle()::isLeader);
-        assertThrows(ExecutionException.class, () -> a.add("!"));
-        await().atMost(Cluster.LONG).until(() -> a.log().status().role() == LogStatus.Role.HALTED);
-        assertThrows(ExecutionException.class, () -> a.add("hits"));
+    void stateMachineExceptionHaltsMember(@TempDir Path directory) {
+        TestMember a = start(directory, "a");
+        await().atMost(TestCluster.TIMEOUT).until(a.handle()::isLeader);
+        assertThrows(ExecutionException.class, () -> a.increment("!"));
+        await().atMost(TestCluster.TIMEOUT).until(() -> a.log().status().role() == LogStatus.Role.HALTED);
+        assertThrows(ExecutionException.class, () -> a.increment("hits"));
         assertEquals(0, a.counters().value("hits"));
     }
 
     @Test
-    void machineIsSetBeforeTheStart(@TempDir Path directory) {
-        Member a = start(directory, "a");
-        assertThrows(IllegalStateException.class, () -> new RaftHandle(a.log().channel(), new Counters()));
+    void stateMachineMustBeSetBeforeStart(@TempDir Path directory) {
+        TestMember a = start(directory, "a");
+        assertThrows(IllegalStateException.class, () -> new RaftHandle(a.log().channel(), new CounterStateMachine()));
         assertSame(a.counters(), a.handle().stateMachine());
-        JGroupsLog without = JGroupsLog.builder()
+        JGroupsLog withoutStateMachine = JGroupsLog.builder()
                 .cluster(name)
                 .self("b")
                 .bind(ports.get(1))
@@ -180,7 +184,7 @@ class RaftHandleTest {
                 .members(() -> ports)
                 .plaintext()
                 .build();
-        open.add(without);
-        assertThrows(NullPointerException.class, () -> without.start());
+        openLogs.add(withoutStateMachine);
+        assertThrows(NullPointerException.class, () -> withoutStateMachine.start());
     }
 }

@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.lines;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.jgroups.Certificates;
+import io.wgfabric.jgroups.TestCertificateAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -131,7 +131,7 @@ final class Site implements AutoCloseable {
     }
 
     private void start(Path directory, int count) throws Exception {
-        Certificates authority = new Certificates("lines");
+        TestCertificateAuthority authority = new TestCertificateAuthority("lines");
         for (int number = 1; number <= count; number++) {
             String id = WritingMember.id(number);
             authority.write(id, directory.resolve(id + ".p12"));

@@ -2,8 +2,8 @@ package io.wgfabric.jgroups.lines;
 
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.jgroups.Certificates;
 import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.TestCertificateAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -71,7 +71,7 @@ final class WritingMember {
                 .bind(all.get(number - 1))
                 .directory(directory.resolve(id(number)))
                 .members(() -> all)
-                .tls(Certificates.context(directory.resolve(id(number) + ".p12")));
+                .tls(TestCertificateAuthority.context(directory.resolve(id(number) + ".p12")));
         if (number == 1) {
             builder.bootstrap();
         }

@@ -3,7 +3,7 @@ package io.wgfabric.jgroups.net;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.jgroups.Golden;
+import io.wgfabric.jgroups.GoldenFiles;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ class GreetingTest {
     void bytesStayAsTheyAre() throws Exception {
         Greeting greeting = new Greeting("c-1.2", "m1", 0x0102030405060708L, -2, "10.0.0.1", 7800);
         assertEquals(greeting, Greeting.decode(greeting.encode()));
-        Golden.check("connection/Greeting", greeting, greeting.encode());
+        GoldenFiles.check("connection/Greeting", greeting, greeting.encode());
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.jgroups.Golden;
+import io.wgfabric.jgroups.GoldenFiles;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -57,15 +57,15 @@ class GoldenMessageTest {
     @MethodSource("names")
     void messageIsReadAndWrittenAsEver(String name) {
         Message value = Objects.requireNonNull(examples().get(name));
-        byte[] pinned = Golden.check("message/" + name, value, MessageCodec.encode(value));
-        assertEquals(Golden.describe(value), Golden.describe(MessageCodec.decode(ByteBuffer.wrap(pinned))));
+        byte[] pinned = GoldenFiles.check("message/" + name, value, MessageCodec.encode(value));
+        assertEquals(GoldenFiles.describe(value), GoldenFiles.describe(MessageCodec.decode(ByteBuffer.wrap(pinned))));
     }
 
     @Test
     void everyMessageIsPinned() {
         Set<Class<?>> seen = examples().values().stream().map(Object::getClass).collect(Collectors.toSet());
         assertEquals(Set.of(Message.class.getPermittedSubclasses()), seen);
-        assertEquals(new TreeSet<>(examples().keySet()), new TreeSet<>(Golden.names("message")));
+        assertEquals(new TreeSet<>(examples().keySet()), new TreeSet<>(GoldenFiles.names("message")));
         assertEquals(
                 Set.of(Entry.Kind.values()), ENTRIES.stream().map(Entry::kind).collect(Collectors.toSet()));
     }

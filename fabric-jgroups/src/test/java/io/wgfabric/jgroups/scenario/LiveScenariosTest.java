@@ -13,8 +13,8 @@ import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.MemberProcess;
-import io.wgfabric.jgroups.Ports;
-import io.wgfabric.jgroups.Recorder;
+import io.wgfabric.jgroups.RecordingReplica;
+import io.wgfabric.jgroups.TestPorts;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,9 +35,10 @@ class LiveScenariosTest {
     private static final int COMMANDS = 300;
 
     private final String cluster = "live-" + Long.toHexString(System.nanoTime());
-    private final List<InetSocketAddress> all = List.of(Ports.free(), Ports.free(), Ports.free());
+    private final List<InetSocketAddress> all =
+            List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
 
-    private JGroupsLog member(String id, Path directory, Recorder replica) {
+    private JGroupsLog member(String id, Path directory, RecordingReplica replica) {
         JGroupsLog.Builder builder = JGroupsLog.builder()
                 .cluster(cluster)
                 .self(id)
@@ -65,11 +66,11 @@ class LiveScenariosTest {
     @Test
     @Tag("host")
     void s18_whenTheLeadersDiskIsFull_thenItHalts_andComesBackEqual(@TempDir Path directory) throws Exception {
-        Recorder replicaOfB = new Recorder();
+        RecordingReplica replicaOfB = new RecordingReplica();
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("a"));
                 JGroupsLog b = member("b", directory, replicaOfB);
-                JGroupsLog c = member("c", directory, new Recorder())) {
-            Recorder halting = new Recorder();
+                JGroupsLog c = member("c", directory, new RecordingReplica())) {
+            RecordingReplica halting = new RecordingReplica();
             try (JGroupsLog a = member("a", directory, halting)) {
                 follow(b, "a");
                 follow(c, "a");
@@ -82,12 +83,12 @@ class LiveScenariosTest {
                 assertSame(
                         Outcome.UNKNOWN,
                         assertInstanceOf(LogException.class, failed.getCause()).outcome());
-                await().atMost(PATIENCE).until(() -> halting.haltedBy() != null);
+                await().atMost(PATIENCE).until(() -> halting.haltCause() != null);
                 assertSame(LogStatus.Role.HALTED, a.status().role());
                 get(b.append("two".getBytes(UTF_8), PATIENCE));
             }
             disk.free();
-            Recorder again = new Recorder();
+            RecordingReplica again = new RecordingReplica();
             try (JGroupsLog a = member("a", directory, again)) {
                 get(a.barrier(PATIENCE));
                 get(b.barrier(PATIENCE));
@@ -100,8 +101,8 @@ class LiveScenariosTest {
     @Test
     void s20_whenTheLeaderIsKilledWithForwardedCommands_thenEachEnds_andNoneIsAppliedTwice(@TempDir Path directory)
             throws Exception {
-        Recorder replicaOfB = new Recorder();
-        Recorder replicaOfC = new Recorder();
+        RecordingReplica replicaOfB = new RecordingReplica();
+        RecordingReplica replicaOfC = new RecordingReplica();
         try (MemberProcess a = MemberProcess.start(cluster, "a", all.get(0), directory.resolve("a"), true, all);
                 JGroupsLog b = member("b", directory, replicaOfB);
                 JGroupsLog c = member("c", directory, replicaOfC)) {

@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.stack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.jgroups.Golden;
+import io.wgfabric.jgroups.GoldenFiles;
 import io.wgfabric.jgroups.raft.Effects.Refusal;
 import io.wgfabric.jgroups.raft.Message;
 import java.nio.charset.StandardCharsets;
@@ -46,15 +46,15 @@ class GoldenFrameTest {
     @MethodSource("names")
     void frameIsReadAndWrittenAsEver(String name) {
         Frame value = Objects.requireNonNull(examples().get(name));
-        byte[] pinned = Golden.check("frame/" + name, value, Frame.encode(value));
-        assertEquals(Golden.describe(value), Golden.describe(Frame.decode(pinned, 0, pinned.length)));
+        byte[] pinned = GoldenFiles.check("frame/" + name, value, Frame.encode(value));
+        assertEquals(GoldenFiles.describe(value), GoldenFiles.describe(Frame.decode(pinned, 0, pinned.length)));
     }
 
     @Test
     void everyFrameIsPinned() {
         Set<Class<?>> seen = examples().values().stream().map(Object::getClass).collect(Collectors.toSet());
         assertEquals(Set.of(Frame.class.getPermittedSubclasses()), seen);
-        assertEquals(new TreeSet<>(examples().keySet()), new TreeSet<>(Golden.names("frame")));
+        assertEquals(new TreeSet<>(examples().keySet()), new TreeSet<>(GoldenFiles.names("frame")));
     }
 
     @Test

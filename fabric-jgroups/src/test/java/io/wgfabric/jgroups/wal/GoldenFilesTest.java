@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.Golden;
+import io.wgfabric.jgroups.GoldenFiles;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
@@ -65,14 +65,16 @@ class GoldenFilesTest {
             log.append(List.of(NOOP, COMMAND, INTERNAL, DROPPED), 3);
             log.truncateFrom(5);
         }
-        byte[] pinned = Golden.check(
+        byte[] pinned = GoldenFiles.check(
                 "wal/segment-marked",
                 List.of(CONFIGURED, NOOP, COMMAND, INTERNAL, DROPPED),
                 Files.readAllBytes(folder.resolve(FIRST)));
 
         Files.write(folder.resolve(FIRST), pinned);
         try (SegmentLog log = new SegmentLog(disk, SegmentLog.SEGMENT_BYTES)) {
-            assertEquals(Golden.describe(List.of(CONFIGURED, NOOP, COMMAND, INTERNAL)), Golden.describe(log.entries()));
+            assertEquals(
+                    GoldenFiles.describe(List.of(CONFIGURED, NOOP, COMMAND, INTERNAL)),
+                    GoldenFiles.describe(log.entries()));
             assertEquals(0, log.baseIndex());
             assertEquals(3, log.commit());
         }
@@ -87,12 +89,12 @@ class GoldenFilesTest {
             log.reset(100, 6);
             log.append(List.of(after), 101);
         }
-        byte[] pinned =
-                Golden.check("wal/segment-reset-marked", List.of(after), Files.readAllBytes(folder.resolve(SECOND)));
+        byte[] pinned = GoldenFiles.check(
+                "wal/segment-reset-marked", List.of(after), Files.readAllBytes(folder.resolve(SECOND)));
 
         Files.write(folder.resolve(SECOND), pinned);
         try (SegmentLog log = new SegmentLog(disk, SegmentLog.SEGMENT_BYTES)) {
-            assertEquals(Golden.describe(List.of(after)), Golden.describe(log.entries()));
+            assertEquals(GoldenFiles.describe(List.of(after)), GoldenFiles.describe(log.entries()));
             assertEquals(100, log.baseIndex());
             assertEquals(6, log.baseTerm());
             assertEquals(101, log.commit());
@@ -104,12 +106,13 @@ class GoldenFilesTest {
      */
     @Test
     void segmentWithoutMarksIsRead_andGoesOnInANewOne() throws IOException {
-        byte[] pinned = Golden.read("wal/segment");
+        byte[] pinned = GoldenFiles.read("wal/segment");
         Files.write(folder.resolve(FIRST), pinned);
         for (int start = 0; start < 2; start++) {
             try (SegmentLog log = new SegmentLog(disk, SegmentLog.SEGMENT_BYTES)) {
                 assertEquals(
-                        Golden.describe(List.of(CONFIGURED, NOOP, COMMAND, INTERNAL)), Golden.describe(log.entries()));
+                        GoldenFiles.describe(List.of(CONFIGURED, NOOP, COMMAND, INTERNAL)),
+                        GoldenFiles.describe(log.entries()));
                 assertEquals(3, log.commit());
             }
             assertTrue(Files.exists(folder.resolve(SECOND)));
@@ -132,7 +135,7 @@ class GoldenFilesTest {
 
     @Test
     void segmentAfterASnapshotWithoutMarksIsRead() throws IOException {
-        Files.write(folder.resolve(FIRST), Golden.read("wal/segment-reset"));
+        Files.write(folder.resolve(FIRST), GoldenFiles.read("wal/segment-reset"));
         try (SegmentLog log = new SegmentLog(disk, SegmentLog.SEGMENT_BYTES)) {
             assertEquals(100, log.baseIndex());
             assertEquals(101, log.commit());
@@ -155,7 +158,7 @@ class GoldenFilesTest {
         Path file = folder.resolve("vote");
         VoteFile.open(disk, "vote", "c1/n1").write(7, null, true);
         byte[] pinned =
-                Golden.check("wal/vote-probation", "term 7, on probation, owner c1/n1", Files.readAllBytes(file));
+                GoldenFiles.check("wal/vote-probation", "term 7, on probation, owner c1/n1", Files.readAllBytes(file));
 
         Files.write(file, pinned);
         VoteFile read = VoteFile.open(disk, "vote", "c1/n1");
@@ -166,7 +169,7 @@ class GoldenFilesTest {
     private void vote(String name, @Nullable String vote) throws IOException {
         Path file = folder.resolve("vote");
         VoteFile.open(disk, "vote", "c1/n1").write(7, vote);
-        byte[] pinned = Golden.check(name, "term 7, vote " + vote + ", owner c1/n1", Files.readAllBytes(file));
+        byte[] pinned = GoldenFiles.check(name, "term 7, vote " + vote + ", owner c1/n1", Files.readAllBytes(file));
 
         Files.write(file, pinned);
         VoteFile read = VoteFile.open(disk, "vote", "c1/n1");
@@ -180,7 +183,7 @@ class GoldenFilesTest {
         String name = new SnapshotFiles(disk).write(meta, text("a state")).file();
         assertEquals("00000000000000000100.snapshot", name);
         Path file = folder.resolve(name);
-        byte[] pinned = Golden.check("wal/snapshot", meta, Files.readAllBytes(file));
+        byte[] pinned = GoldenFiles.check("wal/snapshot", meta, Files.readAllBytes(file));
 
         Files.write(file, pinned);
         SnapshotFiles files = new SnapshotFiles(disk);

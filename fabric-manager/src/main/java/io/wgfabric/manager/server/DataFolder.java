@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.jgroups.StoppedLog;
+import io.wgfabric.jgroups.OfflineLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -261,7 +261,7 @@ final class DataFolder implements AutoCloseable {
 
     /** Returns whether the log of this manager exists. */
     boolean hasLog() {
-        return StoppedLog.exists(root.resolve(RAFT));
+        return OfflineLog.exists(root.resolve(RAFT));
     }
 
     /** Returns the stored epoch; before one was stored, the first one without a log. */

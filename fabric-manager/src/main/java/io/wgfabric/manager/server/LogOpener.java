@@ -83,8 +83,8 @@ public interface LogOpener {
                 .directory(place.folder())
                 .members(place.managers())
                 .tls(place.tls(), place.speakers())
-                .admit(place.admits())
-                .sources(place.sources());
+                .allowedMembers(place.admits())
+                .allowedSources(place.sources());
     }
 
     private static ReplicatedLog build(JGroupsLog.Builder builder, Place place) {

@@ -14,7 +14,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
-import io.wgfabric.jgroups.StoppedLog;
+import io.wgfabric.jgroups.OfflineLog;
 import io.wgfabric.manager.server.DataFolder.Epoch;
 import io.wgfabric.manager.server.DataFolder.Managers;
 import io.wgfabric.manager.server.DataFolder.Recovering;
@@ -104,7 +104,7 @@ public final class Recovery implements AutoCloseable {
             }
             OfflineReplica replay = new OfflineReplica();
             boolean voter;
-            try (StoppedLog log = stopped(folder, identity)) {
+            try (OfflineLog log = stopped(folder, identity)) {
                 log.replay(replay);
                 voter = log.voters().contains(identity.node().text());
             }
@@ -116,8 +116,8 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    private static StoppedLog stopped(DataFolder folder, NodeStore.Identity identity) throws IOException {
-        return StoppedLog.open(
+    private static OfflineLog stopped(DataFolder folder, NodeStore.Identity identity) throws IOException {
+        return OfflineLog.open(
                 folder.raft(), identity.cluster().text(), identity.node().text());
     }
 
@@ -245,8 +245,8 @@ public final class Recovery implements AutoCloseable {
     }
 
     void isolate() throws IOException {
-        try (StoppedLog log = stopped(folder, identity)) {
-            log.keepAlone();
+        try (OfflineLog log = stopped(folder, identity)) {
+            log.forceSingleVoter();
         }
     }
 

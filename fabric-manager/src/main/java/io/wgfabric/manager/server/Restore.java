@@ -14,7 +14,7 @@ import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
-import io.wgfabric.jgroups.StoppedLog;
+import io.wgfabric.jgroups.OfflineLog;
 import io.wgfabric.manager.server.DataFolder.Epoch;
 import java.io.IOException;
 import java.io.InputStream;
@@ -126,7 +126,7 @@ public final class Restore {
             folder.madeKey(keyFile);
             Reachable reachable = place.withKey(key.managerKey().publicKey());
             folder.saveEpoch(new Epoch(epoch, true, null));
-            StoppedLog.create(
+            OfflineLog.create(
                     folder.raft(), header.cluster().text(), manager.self().text(), StateCodec.encode(state));
             fabric = ReplicaPlace.open(
                     header.cluster(),

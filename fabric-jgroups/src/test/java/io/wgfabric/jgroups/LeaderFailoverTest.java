@@ -17,58 +17,61 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two members in processes of their own and one here; the leader is killed without a word. */
+/** Tests failover when a leader in a separate process is killed or paused without warning. */
 @Tag("integration")
-class KilledLeaderTest {
+class LeaderFailoverTest {
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(20);
 
     @Test
-    void whenLeaderIsKilled_thenSurvivorsElect_andNothingAcknowledgedIsLost(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> all = List.of(Ports.free(), Ports.free(), Ports.free());
+    void leaderCrashLosesNoAcknowledgedWrites(@TempDir Path directory) throws Exception {
+        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "killed-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a = MemberProcess.start(cluster, "a", all.get(0), directory.resolve("a"), true, all);
-                MemberProcess b = MemberProcess.start(cluster, "b", all.get(1), directory.resolve("b"), false, all);
-                JGroupsLog log = member(cluster, "c", all, 2, directory)) {
-            Recorder replica = new Recorder();
+        try (MemberProcess a =
+                        MemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                MemberProcess b =
+                        MemberProcess.start(cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
+                JGroupsLog log = member(cluster, "c", addresses, 2, directory)) {
+            RecordingReplica replica = new RecordingReplica();
             log.start(replica);
             List<String> acknowledged = new ArrayList<>();
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(log.status().leader()));
-            log.addVoter("b", Cluster.LONG.multipliedBy(2))
+            log.addVoter("b", TestCluster.TIMEOUT.multipliedBy(2))
                     .toCompletableFuture()
                     .get(25, TimeUnit.SECONDS);
-            log.addVoter("c", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             for (int i = 0; i < 50; i++) {
                 append(log, "before " + i, acknowledged);
             }
             a.kill();
-            long killed = System.nanoTime();
+            long killedAt = System.nanoTime();
             while (!append(log, "after", acknowledged)) {
-                assertTrue(System.nanoTime() - killed < FAILOVER_TIMEOUT.toNanos(), "no leader after the kill");
+                assertTrue(System.nanoTime() - killedAt < FAILOVER_TIMEOUT.toNanos(), "no leader after the kill");
             }
-            log.barrier(Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.barrier(TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             assertEquals(acknowledged, replica.commands());
             b.kill();
-            // One of three is no quorum: it must not acknowledge anything.
-            LogException refused = refusal(log);
-            assertTrue(String.valueOf(refused.getMessage()).contains("within the timeout"), refused.toString());
+            // One member out of three is not a quorum and must not acknowledge writes.
+            LogException failure = appendExpectingFailure(log);
+            assertTrue(String.valueOf(failure.getMessage()).contains("within the timeout"), failure.toString());
         }
     }
 
     @Test
-    void whenLeaderIsPaused_thenTheOthersGoOn_andItComesBackWithoutHarm(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> all = List.of(Ports.free(), Ports.free(), Ports.free());
+    void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
+        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "paused-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a = MemberProcess.start(cluster, "a", all.get(0), directory.resolve("a"), true, all);
-                JGroupsLog b = member(cluster, "b", all, 1, directory);
-                JGroupsLog c = member(cluster, "c", all, 2, directory)) {
-            Recorder replica = new Recorder();
+        try (MemberProcess a =
+                        MemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                JGroupsLog b = member(cluster, "b", addresses, 1, directory);
+                JGroupsLog c = member(cluster, "c", addresses, 2, directory)) {
+            RecordingReplica replica = new RecordingReplica();
             b.start(replica);
-            c.start(new Recorder());
+            c.start(new RecordingReplica());
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.status().leader()));
-            b.addVoter("b", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.addVoter("c", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.addVoter("b", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             List<String> acknowledged = new ArrayList<>();
             append(b, "before", acknowledged);
             a.pause();
@@ -79,7 +82,7 @@ class KilledLeaderTest {
             a.resume();
             long term = b.status().term();
             append(c, "after", acknowledged);
-            b.removeVoter("c", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             append(b, "with a again", acknowledged);
             assertEquals(acknowledged, replica.commands());
             assertTrue(b.status().term() <= term + 2, "the one that comes back disturbs nobody");
@@ -87,13 +90,13 @@ class KilledLeaderTest {
     }
 
     private static JGroupsLog member(
-            String cluster, String id, List<InetSocketAddress> all, int number, Path directory) {
+            String cluster, String id, List<InetSocketAddress> addresses, int index, Path directory) {
         return JGroupsLog.builder()
                 .cluster(cluster)
                 .self(id)
-                .bind(all.get(number))
+                .bind(addresses.get(index))
                 .directory(directory.resolve(id))
-                .members(() -> all)
+                .members(() -> addresses)
                 .plaintext()
                 .build();
     }
@@ -110,14 +113,14 @@ class KilledLeaderTest {
         }
     }
 
-    private static LogException refusal(JGroupsLog log) throws Exception {
+    private static LogException appendExpectingFailure(JGroupsLog log) throws Exception {
         try {
             log.append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
                     .toCompletableFuture()
                     .get(10, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof LogException refused) {
-                return refused;
+            if (e.getCause() instanceof LogException failure) {
+                return failure;
             }
         }
         throw new AssertionError("acknowledged without a quorum");

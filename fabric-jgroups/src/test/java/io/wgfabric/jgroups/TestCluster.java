@@ -14,43 +14,43 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/** Members in this JVM, on the loopback address. */
-final class Cluster implements AutoCloseable {
-    static final Duration LONG = Duration.ofSeconds(10);
+/** A test cluster of Raft members that run in this JVM on the loopback address. */
+final class TestCluster implements AutoCloseable {
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** JGroups learns addresses from its views, which can arrive long after the Raft log on a busy machine. */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
-    /** A running member. */
-    record Node(String id, JGroupsLog log, Recorder replica) {
+    /** A running member of the test cluster. */
+    record TestMember(String id, JGroupsLog log, RecordingReplica replica) {
         /**
-         * Waits until a member that was just started knows a leader. If its request to join got no answer in time, as
-         * on a busy machine, it meets the others by a merge; until then it rightly says that no majority answers.
+         * Waits until a newly started member knows a leader. If its join request timed out, as on a busy machine, it
+         * joins through a merge, and correctly reports no quorum until then.
          */
-        private void meet() {
+        private void awaitLeader() {
             if (log.status().leader() == null) {
-                await().atMost(LONG).until(() -> log.status().leader() != null);
+                await().atMost(TIMEOUT).until(() -> log.status().leader() != null);
             }
         }
 
         String append(String command) throws Exception {
-            meet();
-            byte[] answer = log.append(command.getBytes(StandardCharsets.UTF_8), LONG)
+            awaitLeader();
+            byte[] result = log.append(command.getBytes(StandardCharsets.UTF_8), TIMEOUT)
                     .toCompletableFuture()
                     .get(15, TimeUnit.SECONDS);
-            return new String(answer, StandardCharsets.UTF_8);
+            return new String(result, StandardCharsets.UTF_8);
         }
 
         void addVoter(String member) throws Exception {
-            log.addVoter(member, LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.addVoter(member, TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
         }
 
         void barrier() throws Exception {
-            meet();
-            log.barrier(LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            awaitLeader();
+            log.barrier(TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
         }
 
-        boolean leads() {
+        boolean isLeader() {
             return log.status().isLeader();
         }
     }
@@ -59,13 +59,13 @@ final class Cluster implements AutoCloseable {
     private final String name;
     private final List<InetSocketAddress> addresses = new CopyOnWriteArrayList<>();
     private final TreeMap<String, InetSocketAddress> ports = new TreeMap<>();
-    private final TreeMap<String, Node> nodes = new TreeMap<>();
+    private final TreeMap<String, TestMember> nodes = new TreeMap<>();
 
-    Cluster(Path directory) {
+    TestCluster(Path directory) {
         this(directory, "test-" + Long.toHexString(System.nanoTime()));
     }
 
-    Cluster(Path directory, String name) {
+    TestCluster(Path directory, String name) {
         this.directory = directory;
         this.name = name;
     }
@@ -78,12 +78,12 @@ final class Cluster implements AutoCloseable {
         return name;
     }
 
-    Node start(String id) {
+    TestMember start(String id) {
         return start(id, builder -> builder);
     }
 
-    Node start(String id, UnaryOperator<JGroupsLog.Builder> more) {
-        InetSocketAddress address = ports.computeIfAbsent(id, key -> Ports.free());
+    TestMember start(String id, UnaryOperator<JGroupsLog.Builder> customizer) {
+        InetSocketAddress address = ports.computeIfAbsent(id, key -> TestPorts.allocate());
         if (!addresses.contains(address)) {
             addresses.add(address);
         }
@@ -94,24 +94,24 @@ final class Cluster implements AutoCloseable {
                 .directory(directory.resolve(id))
                 .members(() -> addresses)
                 .plaintext();
-        JGroupsLog log = more.apply(builder).build();
-        Recorder replica = new Recorder();
+        JGroupsLog log = customizer.apply(builder).build();
+        RecordingReplica replica = new RecordingReplica();
         log.start(replica);
-        Node node = new Node(id, log, replica);
+        TestMember node = new TestMember(id, log, replica);
         nodes.put(id, node);
         return node;
     }
 
-    /** The first member, which leads when this returns. */
-    Node first(String id) {
-        Node node = start(id, JGroupsLog.Builder::bootstrap);
-        await().atMost(LONG).until(node::leads);
+    /** Bootstraps the first member and waits until it is the leader. */
+    TestMember bootstrap(String id) {
+        TestMember node = start(id, JGroupsLog.Builder::bootstrap);
+        await().atMost(TIMEOUT).until(node::isLeader);
         return node;
     }
 
-    /** A bootstrapped member and others that became voters. */
-    Node grow(String... ids) throws Exception {
-        Node first = first(ids[0]);
+    /** Bootstraps the first member, adds the others as voters and returns the first. */
+    TestMember startVoters(String... ids) throws Exception {
+        TestMember first = bootstrap(ids[0]);
         for (int i = 1; i < ids.length; i++) {
             start(ids[i]);
             first.addVoter(ids[i]);
@@ -119,31 +119,31 @@ final class Cluster implements AutoCloseable {
         return first;
     }
 
-    Node node(String id) {
+    TestMember node(String id) {
         return Objects.requireNonNull(nodes.get(id));
     }
 
-    Node leader() {
-        await().atMost(LONG).until(() -> nodes.values().stream().anyMatch(Node::leads));
+    TestMember leader() {
+        await().atMost(TIMEOUT).until(() -> nodes.values().stream().anyMatch(TestMember::isLeader));
         return nodes.values().stream()
-                .filter(Node::leads)
+                .filter(TestMember::isLeader)
                 .max((a, b) ->
                         Long.compare(a.log().status().term(), b.log().status().term()))
                 .orElseThrow();
     }
 
     void stop(String id) {
-        Node node = forget(id);
+        TestMember node = remove(id);
         node.log().close();
     }
 
-    Node forget(String id) {
+    TestMember remove(String id) {
         return Objects.requireNonNull(nodes.remove(id));
     }
 
-    /** Waits until all replicas have applied what the others have. */
-    void agree() {
-        await().atMost(LONG)
+    /** Waits until all replicas have applied the same commands. */
+    void awaitConvergence() {
+        await().atMost(TIMEOUT)
                 .until(() -> nodes.values().stream()
                                 .map(node -> node.replica().commands())
                                 .distinct()
@@ -151,7 +151,7 @@ final class Cluster implements AutoCloseable {
                         == 1);
     }
 
-    static boolean hasRole(Node node, LogStatus.Role role) {
+    static boolean hasRole(TestMember node, LogStatus.Role role) {
         return node.log().status().role() == role;
     }
 

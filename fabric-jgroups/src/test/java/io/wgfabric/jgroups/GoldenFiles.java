@@ -18,22 +18,21 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Golden files pin bytes that were once written to disk or network and must be readable for ever. A file has a line
- * that says what it is, then 16 bytes a line in hexadecimal and ASCII. With {@code -Dgolden.write=true} a file that is
- * missing is written, and the test fails all the same, so that nothing is pinned unseen; a file that is there is never
- * written again.
+ * Checks disk and wire encodings against golden files, which must remain readable forever. A file has a description
+ * line, followed by a hex and ASCII dump with 16 bytes per line. With {@code -Dgolden.write=true} a missing file is
+ * written and the test still fails, so that the file gets reviewed; an existing file is never overwritten.
  */
-public final class Golden {
+public final class GoldenFiles {
     private static final Path ROOT = Path.of("src/test/resources/golden");
     private static final HexFormat HEX = HexFormat.ofDelimiter(" ");
-    private static final int WIDTH = 16;
+    private static final int BYTES_PER_LINE = 16;
 
-    private Golden() {}
+    private GoldenFiles() {}
 
-    /** Returns the bytes that were written first; fails if those of now are others. */
-    public static byte[] check(String name, Object value, byte[] now) {
+    /** Asserts that the bytes match the golden file, and returns the golden bytes. */
+    public static byte[] check(String name, Object value, byte[] actual) {
         Path file = ROOT.resolve(name + ".hex");
-        String text = "# " + describe(value) + "\n" + dump(now);
+        String text = "# " + describe(value) + "\n" + dump(actual);
         try {
             if (!Files.exists(file)) {
                 if (Boolean.getBoolean("golden.write")) {
@@ -43,15 +42,15 @@ public final class Golden {
                 }
                 fail(file + " is missing; run once with -Dgolden.write=true");
             }
-            String pinned = Files.readString(file);
-            assertEquals(pinned, text, name + " is written in another form");
-            return parse(pinned);
+            String golden = Files.readString(file);
+            assertEquals(golden, text, name + " is written in another form");
+            return parse(golden);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Returns bytes that an earlier version wrote, and this one only reads. */
+    /** Returns the bytes of a legacy format that this version reads but no longer writes. */
     public static byte[] read(String name) {
         try {
             return parse(Files.readString(ROOT.resolve(name + ".hex")));
@@ -62,13 +61,14 @@ public final class Golden {
 
     private static String dump(byte[] bytes) {
         StringBuilder out = new StringBuilder();
-        for (int at = 0; at < bytes.length; at += WIDTH) {
-            int end = Math.min(bytes.length, at + WIDTH);
+        for (int offset = 0; offset < bytes.length; offset += BYTES_PER_LINE) {
+            int end = Math.min(bytes.length, offset + BYTES_PER_LINE);
             StringBuilder ascii = new StringBuilder();
-            for (int i = at; i < end; i++) {
+            for (int i = offset; i < end; i++) {
                 ascii.append(bytes[i] >= ' ' && bytes[i] < 0x7f ? (char) bytes[i] : '.');
             }
-            out.append(String.format(Locale.ROOT, "%06x  %-47s  |%s|%n", at, HEX.formatHex(bytes, at, end), ascii));
+            out.append(String.format(
+                    Locale.ROOT, "%06x  %-47s  |%s|%n", offset, HEX.formatHex(bytes, offset, end), ascii));
         }
         return out.toString().replace("\r", "");
     }
@@ -79,10 +79,10 @@ public final class Golden {
         return HEX.parseHex(hex.toString().strip().replaceAll(" +", " "));
     }
 
-    /** The names in a folder. */
-    public static Set<String> names(String folder) {
+    /** Returns the names of the golden files in a directory. */
+    public static Set<String> names(String directory) {
         TreeSet<String> names = new TreeSet<>();
-        try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
+        try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {
             files.forEach(file -> names.add(String.valueOf(file.getFileName()).replaceFirst("\\.hex$", "")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -90,25 +90,25 @@ public final class Golden {
         return names;
     }
 
-    /** Returns a value as text, with all that is in it, arrays too. */
+    /** Returns a deep string representation of a value, including array contents. */
     public static String describe(Object value) {
         if (value instanceof byte[] bytes) {
             return "'" + new String(bytes, StandardCharsets.ISO_8859_1).replaceAll("[^ -~]", ".") + "'";
         }
         if (value instanceof List<?> items) {
-            return items.stream().map(Golden::describe).toList().toString();
+            return items.stream().map(GoldenFiles::describe).toList().toString();
         }
         if (!(value instanceof Record record) || value instanceof Enum || value instanceof Configuration) {
             return String.valueOf(value);
         }
         StringBuilder out = new StringBuilder(record.getClass().getSimpleName()).append('[');
         String separator = "";
-        for (RecordComponent part : record.getClass().getRecordComponents()) {
+        for (RecordComponent component : record.getClass().getRecordComponents()) {
             try {
-                part.getAccessor().setAccessible(true);
-                Object found = part.getAccessor().invoke(record);
-                out.append(separator).append(part.getName()).append('=');
-                out.append(found == null ? "none" : describe(found));
+                component.getAccessor().setAccessible(true);
+                Object componentValue = component.getAccessor().invoke(record);
+                out.append(separator).append(component.getName()).append('=');
+                out.append(componentValue == null ? "none" : describe(componentValue));
                 separator = ", ";
             } catch (ReflectiveOperationException e) {
                 throw new LinkageError(e.getMessage(), e);

@@ -22,24 +22,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members with good certificates try to say or do things that they may not. */
+/** Tests that members with valid certificates cannot impersonate others or exceed their permissions. */
 @Tag("integration")
-class ImpersonationTest {
+class MemberAuthorizationTest {
 
     @Test
-    void memberIsHeardOnlyInTheNameOfItsCertificate(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
-        SSLContext contextA = authority.member("a");
-        SSLContext contextB = authority.member("b");
-        SSLContext contextC = authority.member("c");
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(Cluster.LONG).until(a::leads);
-            Cluster.Node liar = cluster.start("b", builder -> builder.tls(contextC));
+    void rejectsMemberIdThatDoesNotMatchCertificate(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
+        SSLContext contextA = ca.contextFor("a");
+        SSLContext contextB = ca.contextFor("b");
+        SSLContext contextC = ca.contextFor("c");
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a =
+                    cluster.start("a", builder -> builder.bootstrap().tls(contextA));
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            TestCluster.TestMember impostor = cluster.start("b", builder -> builder.tls(contextC));
             await().during(Duration.ofSeconds(2))
-                    .atMost(Cluster.LONG)
+                    .atMost(TestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a")));
-            assertEquals(0, liar.log().status().term(), "nothing was said to it either");
+            assertEquals(0, impostor.log().status().term(), "nothing was said to it either");
             cluster.stop("b");
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
@@ -47,17 +48,18 @@ class ImpersonationTest {
         }
     }
 
-    /** The connection is closed before TLS, so it costs neither a handshake nor a place among the newcomers. */
+    /** The connection is closed before TLS, so it consumes neither a TLS handshake nor a pending-connection slot. */
     @Test
-    void whoComesFromWhereNoMemberIs_isTurnedAwayAtOnce(@TempDir Path directory) throws Exception {
-        try (Cluster cluster = new Cluster(directory)) {
-            Cluster.Node a = cluster.start("a", builder -> builder.bootstrap().sources(address -> false));
-            await().atMost(Cluster.LONG).until(a::leads);
-            try (Socket stranger = new Socket()) {
-                stranger.connect(cluster.addresses().get(0));
-                stranger.setSoTimeout(2_500); // a newcomer that says nothing has 3 s
+    void rejectsDisallowedSourceAddressImmediately(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = new TestCluster(directory)) {
+            TestCluster.TestMember a =
+                    cluster.start("a", builder -> builder.bootstrap().allowedSources(address -> false));
+            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            try (Socket socket = new Socket()) {
+                socket.connect(cluster.addresses().get(0));
+                socket.setSoTimeout(2_500); // below the 3 s handshake timeout
                 assertThrows(SocketException.class, () -> {
-                    if (stranger.getInputStream().read() < 0) {
+                    if (socket.getInputStream().read() < 0) {
                         throw new SocketException("closed");
                     }
                 });
@@ -67,22 +69,22 @@ class ImpersonationTest {
     }
 
     @Test
-    void whoIsShutOut_asksForNothing_andLosesItsConnectionsOnceItHasNoVote(@TempDir Path directory) throws Exception {
-        Certificates authority = new Certificates("ours");
+    void deniedMemberCannotProposeAndIsDisconnectedAfterRemoval(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority ca = new TestCertificateAuthority("ours");
         Set<String> removed = ConcurrentHashMap.newKeySet();
-        try (Cluster cluster = new Cluster(directory)) {
+        try (TestCluster cluster = new TestCluster(directory)) {
             for (String id : List.of("a", "b", "c")) {
-                SSLContext context = authority.member(id);
+                SSLContext context = ca.contextFor(id);
                 cluster.start(id, builder -> {
-                    builder.tls(context).admit(member -> !removed.contains(member));
+                    builder.tls(context).allowedMembers(member -> !removed.contains(member));
                     return id.equals("a") ? builder.bootstrap() : builder;
                 });
-                Cluster.Node first = cluster.node("a");
-                await().atMost(Cluster.LONG).until(first::leads);
+                TestCluster.TestMember first = cluster.node("a");
+                await().atMost(TestCluster.TIMEOUT).until(first::isLeader);
                 first.addVoter(id);
             }
-            Cluster.Node a = cluster.node("a");
-            Cluster.Node c = cluster.node("c");
+            TestCluster.TestMember a = cluster.node("a");
+            TestCluster.TestMember c = cluster.node("c");
             assertEquals("1", c.append("while it is one of them"));
             removed.add("c");
             ExecutionException thrown = assertThrows(
@@ -91,18 +93,18 @@ class ImpersonationTest {
                             .append("too late".getBytes(UTF_8), Duration.ofSeconds(1))
                             .toCompletableFuture()
                             .get(10, TimeUnit.SECONDS));
-            LogException unheard = assertInstanceOf(LogException.class, thrown.getCause());
-            assertSame(LogException.Outcome.UNKNOWN, unheard.outcome());
+            LogException failure = assertInstanceOf(LogException.class, thrown.getCause());
+            assertSame(LogException.Outcome.UNKNOWN, failure.outcome());
             assertEquals("2", a.append("its vote still counts"));
-            a.log().removeVoter("c", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            long since = System.nanoTime();
+            a.log().removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            long startNanos = System.nanoTime();
             await().atMost(Duration.ofSeconds(5))
                     .until(() -> !a.log().status().connected().contains("c"));
             System.out.println("figure: from the loss of the vote to the view without the removed member: "
-                    + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since) + " ms");
+                    + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + " ms");
             assertEquals("3", a.append("without it"));
             await().during(Duration.ofSeconds(2))
-                    .atMost(Cluster.LONG)
+                    .atMost(TestCluster.TIMEOUT)
                     .until(() -> !a.log().status().connected().contains("c")
                             && !cluster.node("b").log().status().connected().contains("c"));
             assertEquals(

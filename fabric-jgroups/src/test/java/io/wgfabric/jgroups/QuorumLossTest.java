@@ -22,57 +22,67 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader here whose followers, in processes of their own, stop answering all at once. */
+/** Tests a leader whose followers, running in separate processes, all stop responding at once. */
 @Tag("integration")
-class LostMajorityTest {
+class QuorumLossTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
     @Test
-    void leaderThatIsCutOff_endsEveryRequestInTime_refusesNewOnesAtOnce_andServesAgain(@TempDir Path directory)
-            throws Exception {
-        List<InetSocketAddress> all = List.of(Ports.free(), Ports.free(), Ports.free());
+    void isolatedLeaderFailsRequestsPromptlyAndRecovers(@TempDir Path directory) throws Exception {
+        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String name = "majority-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess b = MemberProcess.start(name, "b", all.get(1), directory.resolve("b"), false, all);
-                MemberProcess c = MemberProcess.start(name, "c", all.get(2), directory.resolve("c"), false, all);
+        try (MemberProcess b =
+                        MemberProcess.start(name, "b", addresses.get(1), directory.resolve("b"), false, addresses);
+                MemberProcess c =
+                        MemberProcess.start(name, "c", addresses.get(2), directory.resolve("c"), false, addresses);
                 JGroupsLog a = JGroupsLog.builder()
                         .cluster(name)
                         .self("a")
-                        .bind(all.get(0))
+                        .bind(addresses.get(0))
                         .directory(directory.resolve("a"))
-                        .members(() -> all)
+                        .members(() -> addresses)
                         .plaintext()
                         .bootstrap()
                         .build()) {
-            Recorder replica = new Recorder();
+            RecordingReplica replica = new RecordingReplica();
             a.start(replica);
-            a.addVoter("b", Cluster.LONG.multipliedBy(2)).toCompletableFuture().get(25, TimeUnit.SECONDS);
-            a.addVoter("c", Cluster.LONG.multipliedBy(2)).toCompletableFuture().get(25, TimeUnit.SECONDS);
+            a.addVoter("b", TestCluster.TIMEOUT.multipliedBy(2))
+                    .toCompletableFuture()
+                    .get(25, TimeUnit.SECONDS);
+            a.addVoter("c", TestCluster.TIMEOUT.multipliedBy(2))
+                    .toCompletableFuture()
+                    .get(25, TimeUnit.SECONDS);
             append(a, "before").get(10, TimeUnit.SECONDS);
             b.pause();
             c.pause();
-            long cut = System.nanoTime();
+            long isolatedAt = System.nanoTime();
             List<CompletableFuture<byte[]>> inFlight = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 inFlight.add(append(a, "in flight " + i));
             }
             CompletableFuture<Void> read = a.barrier(TIMEOUT).toCompletableFuture();
-            CompletableFuture<byte[]> waiting = waitsForALeader(a);
+            CompletableFuture<byte[]> waiting = appendOnceLeaderless(a);
             assertTrue(failure(read).isNoQuorum(), "a read is in nobody's doubt");
             assertTrue(failure(waiting).isNoQuorum());
-            long refused = millisSince(cut);
-            long asked = System.nanoTime();
-            LogException atOnce = failure(append(a, "now"));
-            long answered = millisSince(asked);
-            assertSame(Outcome.NOT_APPLIED, atOnce.outcome());
-            assertTrue(String.valueOf(atOnce.getMessage()).contains("of 3"), atOnce.toString());
-            for (CompletableFuture<byte[]> one : inFlight) {
-                assertSame(Outcome.UNKNOWN, failure(one).outcome());
+            long rejectedMillis = millisSince(isolatedAt);
+            long requestedAt = System.nanoTime();
+            LogException rejection = failure(append(a, "now"));
+            long responseMillis = millisSince(requestedAt);
+            assertSame(Outcome.NOT_APPLIED, rejection.outcome());
+            assertTrue(String.valueOf(rejection.getMessage()).contains("of 3"), rejection.toString());
+            for (CompletableFuture<byte[]> future : inFlight) {
+                assertSame(Outcome.UNKNOWN, failure(future).outcome());
             }
-            long ended = millisSince(cut);
-            assertTrue(refused < TIMEOUT.toMillis(), "pending requests waited for their timeout: " + refused + " ms");
+            long completedMillis = millisSince(isolatedAt);
             assertTrue(
-                    answered < TIMEOUT.toMillis() / 2, "a new request was not rejected at once: " + answered + " ms");
-            assertTrue(ended < 2 * TIMEOUT.toMillis(), "requests outlived their timeout: " + ended + " ms");
+                    rejectedMillis < TIMEOUT.toMillis(),
+                    "pending requests waited for their timeout: " + rejectedMillis + " ms");
+            assertTrue(
+                    responseMillis < TIMEOUT.toMillis() / 2,
+                    "a new request was not rejected at once: " + responseMillis + " ms");
+            assertTrue(
+                    completedMillis < 2 * TIMEOUT.toMillis(),
+                    "requests outlived their timeout: " + completedMillis + " ms");
             b.resume();
             c.resume();
             await().atMost(Duration.ofSeconds(20)).until(() -> a.status().leader() != null);
@@ -85,9 +95,9 @@ class LostMajorityTest {
         }
     }
 
-    /** Appends a command as soon as there is no leader that would take it. */
-    private static CompletableFuture<byte[]> waitsForALeader(JGroupsLog log) {
-        await().atMost(Cluster.LONG)
+    /** Waits until there is no leader, then appends a command. */
+    private static CompletableFuture<byte[]> appendOnceLeaderless(JGroupsLog log) {
+        await().atMost(TestCluster.TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> log.status().leader() == null);
         return append(log, "waiting");

@@ -36,47 +36,52 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader in a process of its own is killed with the requests of a follower under way. */
+/**
+ * Tests that forwarded commands are applied exactly once when the leader process is killed while they are in flight.
+ */
 @Tag("integration")
-class ForwardedOnceTest {
+class ExactlyOnceForwardingTest {
     private static final int COMMANDS = 400;
     private static final Actor SYSTEM = Actor.system("test");
 
     @Test
-    void whenTheLeaderIsKilled_everyRequestEnds_andTheSameIdAtAnotherMemberGetsTheFirstAnswer(@TempDir Path directory)
-            throws Exception {
-        List<InetSocketAddress> all = List.of(Ports.free(), Ports.free(), Ports.free());
+    void retryAfterLeaderCrashReturnsOriginalOutcome(@TempDir Path directory) throws Exception {
+        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String name = "once-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a = MemberProcess.start(name, "a", all.get(0), directory.resolve("a"), true, all);
-                ReplicatedFabric b = ReplicatedFabric.open(log(name, "b", all, 1, directory), InstantSource.system());
-                ReplicatedFabric c = ReplicatedFabric.open(log(name, "c", all, 2, directory), InstantSource.system())) {
+        try (MemberProcess a =
+                        MemberProcess.start(name, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                ReplicatedFabric b =
+                        ReplicatedFabric.open(log(name, "b", addresses, 1, directory), InstantSource.system());
+                ReplicatedFabric c =
+                        ReplicatedFabric.open(log(name, "c", addresses, 2, directory), InstantSource.system())) {
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.log().status().leader()));
-            b.log().addVoter("b", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.log().addVoter("c", Cluster.LONG).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.log().addVoter("b", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.log().addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             b.submit(SYSTEM, new RequestId("bootstrap"), bootstrap())
                     .toCompletableFuture()
                     .get(15, TimeUnit.SECONDS);
-            List<CompletableFuture<Outcome>> first = new ArrayList<>();
+            List<CompletableFuture<Outcome>> firstAttempts = new ArrayList<>();
             for (int i = 0; i < COMMANDS; i++) {
-                first.add(create(b, i));
+                firstAttempts.add(createToken(b, i));
                 if (i == COMMANDS / 2) {
-                    first.get(0).get(15, TimeUnit.SECONDS);
+                    firstAttempts.get(0).get(15, TimeUnit.SECONDS);
                     a.kill();
                 }
             }
-            int answered = 0;
+            int completed = 0;
             for (int i = 0; i < COMMANDS; i++) {
-                Outcome before = outcome(first.get(i));
-                Outcome repeated = create(c, i).get(15, TimeUnit.SECONDS);
-                assertInstanceOf(Outcome.Accepted.class, repeated, "command " + i);
-                if (before != null) {
-                    answered++;
-                    assertEquals(before, repeated, "command " + i);
+                Outcome original = outcome(firstAttempts.get(i));
+                Outcome retried = createToken(c, i).get(15, TimeUnit.SECONDS);
+                assertInstanceOf(Outcome.Accepted.class, retried, "command " + i);
+                if (original != null) {
+                    completed++;
+                    assertEquals(original, retried, "command " + i);
                 }
             }
-            System.out.println("figure: leader killed: " + answered + " of " + COMMANDS + " answered without a repeat");
-            assertTrue(answered > 0);
+            System.out.println(
+                    "figure: leader killed: " + completed + " of " + COMMANDS + " answered without a repeat");
+            assertTrue(completed > 0);
             b.freshView().toCompletableFuture().get(15, TimeUnit.SECONDS);
             assertEquals(COMMANDS, b.view().tokens().size());
             assertEquals(
@@ -89,21 +94,21 @@ class ForwardedOnceTest {
         }
     }
 
-    /** Returns the outcome, or null if it is in doubt, which the exception must say. */
+    /** Returns the outcome, or null after asserting that the request failed with an unknown outcome. */
     private static @Nullable Outcome outcome(CompletableFuture<Outcome> future) throws Exception {
         try {
             return future.get(15, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            LogException failed = assertInstanceOf(LogException.class, e.getCause());
-            assertSame(LogException.Outcome.UNKNOWN, failed.outcome(), failed.toString());
+            LogException failure = assertInstanceOf(LogException.class, e.getCause());
+            assertSame(LogException.Outcome.UNKNOWN, failure.outcome(), failure.toString());
             return null;
         }
     }
 
-    private static CompletableFuture<Outcome> create(ReplicatedFabric fabric, int number) {
+    private static CompletableFuture<Outcome> createToken(ReplicatedFabric fabric, int index) {
         Command command = new InternalCommand.CreateToken(
-                TokenId.of(number), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
-        return fabric.submit(SYSTEM, new RequestId("create-" + number), command).toCompletableFuture();
+                TokenId.of(index), Role.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), null, false);
+        return fabric.submit(SYSTEM, new RequestId("create-" + index), command).toCompletableFuture();
     }
 
     private static Command bootstrap() {
@@ -116,13 +121,14 @@ class ForwardedOnceTest {
                 new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
-    private static JGroupsLog log(String cluster, String id, List<InetSocketAddress> all, int number, Path directory) {
+    private static JGroupsLog log(
+            String cluster, String id, List<InetSocketAddress> addresses, int index, Path directory) {
         return JGroupsLog.builder()
                 .cluster(cluster)
                 .self(id)
-                .bind(all.get(number))
+                .bind(addresses.get(index))
                 .directory(directory.resolve(id))
-                .members(() -> all)
+                .members(() -> addresses)
                 .plaintext()
                 .build();
     }

@@ -13,19 +13,19 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that remembers every command, and answers with their number. Thread-safe for reading. */
-public final class Recorder implements Replica {
+/** A replica that records every command and returns the number applied so far. Safe to read from any thread. */
+public final class RecordingReplica implements Replica {
     private final List<String> commands = new ArrayList<>();
-    private @Nullable Throwable halted;
-    private int restores;
+    private @Nullable Throwable haltCause;
+    private int restoreCount;
     private int count;
     private volatile @Nullable RuntimeException failure;
 
     @Override
     public synchronized byte[] apply(long index, byte[] command) {
-        RuntimeException thrown = failure;
-        if (thrown != null) {
-            throw thrown;
+        RuntimeException exception = failure;
+        if (exception != null) {
+            throw exception;
         }
         commands.add(new String(command, StandardCharsets.UTF_8));
         return Integer.toString(++count).getBytes(StandardCharsets.UTF_8);
@@ -49,7 +49,7 @@ public final class Recorder implements Replica {
     @Override
     public synchronized void restore(byte[] snapshot) {
         commands.clear();
-        restores++;
+        restoreCount++;
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot));
         try {
             count = in.readInt();
@@ -63,7 +63,7 @@ public final class Recorder implements Replica {
 
     @Override
     public synchronized void onHalt(Throwable cause) {
-        halted = cause;
+        haltCause = cause;
     }
 
     public synchronized List<String> commands() {
@@ -74,16 +74,16 @@ public final class Recorder implements Replica {
         return commands.size();
     }
 
-    public synchronized int restores() {
-        return restores;
+    public synchronized int restoreCount() {
+        return restoreCount;
     }
 
-    public synchronized @Nullable Throwable haltedBy() {
-        return halted;
+    public synchronized @Nullable Throwable haltCause() {
+        return haltCause;
     }
 
-    /** Lets every command throw from now on. */
-    public void failWith(RuntimeException thrown) {
-        failure = thrown;
+    /** Makes every subsequent command throw this exception. */
+    public void failWith(RuntimeException exception) {
+        failure = exception;
     }
 }

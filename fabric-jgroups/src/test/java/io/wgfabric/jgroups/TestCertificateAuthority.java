@@ -24,8 +24,8 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A certificate authority of a test, and members' TLS contexts that trust it alone. */
-public final class Certificates {
+/** A CA for tests, which issues member TLS contexts that trust only this CA. */
+public final class TestCertificateAuthority {
     private static final char[] PASSWORD = "test".toCharArray();
 
     private final KeyPair keys = keyPair();
@@ -33,9 +33,9 @@ public final class Certificates {
     private final X509Certificate certificate;
     private int serial = 1;
 
-    public Certificates(String name) throws Exception {
+    public TestCertificateAuthority(String name) throws Exception {
         this.name = new X500Name("CN=" + name);
-        this.certificate = certificate(this.name, keys, true);
+        this.certificate = issue(this.name, keys, true);
     }
 
     private static KeyPair keyPair() throws Exception {
@@ -44,7 +44,7 @@ public final class Certificates {
         return generator.generateKeyPair();
     }
 
-    private X509Certificate certificate(X500Name subject, KeyPair subjectKeys, boolean authority) throws Exception {
+    private X509Certificate issue(X500Name subject, KeyPair subjectKeys, boolean isCa) throws Exception {
         Instant now = Instant.now();
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 name,
@@ -53,19 +53,22 @@ public final class Certificates {
                 Date.from(now.plus(Duration.ofHours(1))),
                 subject,
                 subjectKeys.getPublic());
-        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(authority));
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa));
         return new JcaX509CertificateConverter()
                 .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
     }
 
-    SSLContext member(String id) throws Exception {
-        return context(keys(id));
+    SSLContext contextFor(String id) throws Exception {
+        return context(keyStoreFor(id));
     }
 
-    /** Writes a member's key, its certificate and the authority's, for {@link #context(Path)} in another process. */
+    /**
+     * Writes a key store with a member's key, its certificate and the CA certificate, for {@link #context(Path)} in
+     * another process.
+     */
     public void write(String id, Path file) throws Exception {
         try (OutputStream out = Files.newOutputStream(file)) {
-            keys(id).store(out, PASSWORD);
+            keyStoreFor(id).store(out, PASSWORD);
         }
     }
 
@@ -77,12 +80,12 @@ public final class Certificates {
         return context(keys);
     }
 
-    private KeyStore keys(String id) throws Exception {
-        KeyPair own = keyPair();
-        X509Certificate signed = certificate(new X500Name("CN=" + id), own, false);
+    private KeyStore keyStoreFor(String id) throws Exception {
+        KeyPair memberKeys = keyPair();
+        X509Certificate signed = issue(new X500Name("CN=" + id), memberKeys, false);
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(null, null);
-        keys.setKeyEntry("own", own.getPrivate(), PASSWORD, new Certificate[] {signed, certificate});
+        keys.setKeyEntry("own", memberKeys.getPrivate(), PASSWORD, new Certificate[] {signed, certificate});
         keys.setCertificateEntry("authority", certificate);
         return keys;
     }
