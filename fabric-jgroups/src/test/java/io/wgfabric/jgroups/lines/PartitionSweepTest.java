@@ -19,22 +19,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("benchmark")
 final class PartitionSweepTest {
     private static final int MEMBERS = Integer.getInteger("bench.members", 3);
-    private static final Duration LENGTH = Duration.ofSeconds(Integer.getInteger("bench.seconds", 12));
+    private static final Duration PARTITION_DURATION = Duration.ofSeconds(Integer.getInteger("bench.seconds", 12));
     private static final Duration FOLLOWER_TARGET = Duration.ofSeconds(1);
     private static final Duration LEADER_TARGET = Duration.ofSeconds(3);
 
     @BeforeAll
     static void printHeader() {
-        System.out.println(Round.HEADER);
+        System.out.println(PartitionResult.HEADER);
     }
 
     @Test
     void clusterRecoversFromEveryPartition(@TempDir Path directory) throws Exception {
-        try (Site site = Site.open(directory, MEMBERS)) {
-            for (List<Line> pattern : Line.patterns(MEMBERS)) {
-                site.lose(pattern, LENGTH, LEADER_TARGET);
-                site.heal();
-                site.settle();
+        try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, MEMBERS)) {
+            for (List<NetworkLink> pattern : NetworkLink.partitionPatterns(MEMBERS)) {
+                cluster.partition(pattern, PARTITION_DURATION, LEADER_TARGET);
+                cluster.heal();
+                cluster.awaitSteadyState();
             }
         }
     }
@@ -42,15 +42,16 @@ final class PartitionSweepTest {
     /** Cuts the link between two of three members, restores it, and then isolates the third member. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void restoredLinkCarriesTheMajority(int third, @TempDir Path directory) throws Exception {
-        List<Line> link = Line.patterns(3).stream()
-                .filter(cut -> cut.size() == 1 && !Line.of(third, 3).containsAll(cut))
+    void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {
+        List<NetworkLink> link = NetworkLink.partitionPatterns(3).stream()
+                .filter(cut -> cut.size() == 1 && !NetworkLink.allOf(third, 3).containsAll(cut))
                 .findFirst()
                 .orElseThrow();
-        try (Site site = Site.open(directory, 3)) {
-            site.lose(link, LENGTH, FOLLOWER_TARGET);
-            System.out.printf("all members caught up after %d ms%n", site.heal().toMillis());
-            site.lose(Line.of(third, 3), LENGTH, LEADER_TARGET);
+        try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
+            cluster.partition(link, PARTITION_DURATION, FOLLOWER_TARGET);
+            System.out.printf(
+                    "all members caught up after %d ms%n", cluster.heal().toMillis());
+            cluster.partition(NetworkLink.allOf(third, 3), PARTITION_DURATION, LEADER_TARGET);
         }
     }
 }

@@ -1,9 +1,10 @@
 /**
- * Members on machines of their own, between which lines are cut without a word: no RST, no FIN, no error, as when a
- * cable is pulled. Whatever carries Raft's messages must notice that by itself, and nothing that waits for a silent
- * machine may hold up the others.
+ * Network partition tests, in which members run in separate network namespaces and links are cut silently. As with an
+ * unplugged cable, there is no RST, FIN or error. The Raft transport must detect this itself, and waiting for a silent
+ * host must not block the others.
  *
- * <p>The log is a black box here. {@link io.wgfabric.jgroups.lines.Sweep} runs every pattern of cuts, and long ones.
+ * <p>These tests treat the log as a black box. {@link io.wgfabric.jgroups.lines.PartitionSweepTest} runs every
+ * partition pattern, and long partitions.
  */
 @NullMarked
 package io.wgfabric.jgroups.lines;

@@ -23,104 +23,104 @@ import org.jgroups.View;
 import org.jgroups.raft.util.Utils;
 
 /**
- * A member in a process of its own that takes its share of the site's writes: 20 a second of 8 KB, and 100 at once
- * every two seconds. It prints {@code ok NANOS} for each that succeeded, and what it knows of the cluster 20 times a
- * second. It reads {@code write} to begin with that, {@code add ID} and {@code remove ID}, and ends when its input
- * does.
+ * A Raft member process that generates its share of the cluster's write load. The total load is 20 writes of 8 KB per
+ * second, plus a burst of 100 every two seconds. The process prints {@code ok NANOS} for each successful write, and its
+ * cluster status 20 times per second. It reads the commands {@code write} (start writing), {@code add ID} and
+ * {@code remove ID}, and exits at end of input.
  */
-final class WritingMember {
+final class LoadGeneratingMember {
     private static final int PORT = 7800;
     private static final int TICK_MILLIS = 50;
     private static final int BURST_TICKS = 40;
-    static final int BURST = 100;
-    private static final int BYTES = 8 << 10;
+    static final int BURST_SIZE = 100;
+    private static final int COMMAND_BYTES = 8 << 10;
     static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final JGroupsLog log;
     private final int number;
     private final int members;
-    private final Counter counter = new Counter();
+    private final CountingReplica counter = new CountingReplica();
     private volatile boolean writing;
     private long tick;
 
-    private WritingMember(JGroupsLog log, int number, int members) {
+    private LoadGeneratingMember(JGroupsLog log, int number, int members) {
         this.log = log;
         this.number = number;
         this.members = members;
     }
 
-    /** Returns the id of a member. */
+    /** Returns the ID of the member with this number. */
     static String id(int number) {
         return "m" + number;
     }
 
     /**
-     * Runs a member. The arguments are its number from 1 on, the number of members, and the directory that has its
-     * folder and its key store.
+     * Runs a member. The arguments are its number (from 1), the cluster size, and the directory that contains its data
+     * directory and key store.
      */
     public static void main(String[] args) throws Exception {
         int number = Integer.parseInt(args[0]);
         int members = Integer.parseInt(args[1]);
         Path directory = Path.of(args[2]);
-        List<InetSocketAddress> all = IntStream.rangeClosed(1, members)
-                .mapToObj(each -> new InetSocketAddress(Lines.address(each), PORT))
+        List<InetSocketAddress> addresses = IntStream.rangeClosed(1, members)
+                .mapToObj(i -> new InetSocketAddress(NamespaceNetwork.address(i), PORT))
                 .toList();
         JGroupsLog.Builder builder = JGroupsLog.builder()
                 .cluster("lines")
                 .self(id(number))
-                .bind(all.get(number - 1))
+                .bind(addresses.get(number - 1))
                 .directory(directory.resolve(id(number)))
-                .members(() -> all)
+                .members(() -> addresses)
                 .tls(TestCertificateAuthority.context(directory.resolve(id(number) + ".p12")));
         if (number == 1) {
             builder.bootstrap();
         }
-        new WritingMember(builder.build(), number, members).run();
-        Runtime.getRuntime().halt(0); // to close the log would first hand over
+        new LoadGeneratingMember(builder.build(), number, members).run();
+        Runtime.getRuntime().halt(0); // closing the log would transfer leadership first
     }
 
     private void run() throws IOException {
         log.start(counter);
-        ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
-        var unused = clock.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
-        BufferedReader orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String order = orders.readLine(); order != null; order = orders.readLine()) {
-            obey(order);
+        ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
+        var unused = scheduler.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String command = input.readLine(); command != null; command = input.readLine()) {
+            execute(command);
         }
     }
 
-    private void obey(String order) {
-        if (order.equals("write")) {
+    private void execute(String command) {
+        if (command.equals("write")) {
             writing = true;
             return;
         }
-        String[] words = order.split(" ", 2);
-        var done = words[0].equals("add") ? log.addVoter(words[1], TIMEOUT) : log.removeVoter(words[1], TIMEOUT);
-        var unused = done.whenComplete((nothing, error) -> System.err.println(order + ": " + error));
+        String[] words = command.split(" ", 2);
+        var future = words[0].equals("add") ? log.addVoter(words[1], TIMEOUT) : log.removeVoter(words[1], TIMEOUT);
+        var unused = future.whenComplete((result, error) -> System.err.println(command + ": " + error));
     }
 
     private void tick() {
-        long turn = tick++;
-        if (writing && turn % members == number - 1) {
+        long currentTick = tick++;
+        if (writing && currentTick % members == number - 1) {
             write();
         }
-        if (writing && turn % (BURST_TICKS * (long) members) == BURST_TICKS * (number - 1L)) {
-            for (int i = 0; i < BURST; i++) {
+        if (writing && currentTick % (BURST_TICKS * (long) members) == BURST_TICKS * (number - 1L)) {
+            for (int i = 0; i < BURST_SIZE; i++) {
                 write();
             }
         }
-        System.out.println(state());
+        System.out.println(statusLine());
     }
 
     private void write() {
-        var unused = log.append(new byte[BYTES], TIMEOUT).whenComplete((answer, error) -> {
+        var unused = log.append(new byte[COMMAND_BYTES], TIMEOUT).whenComplete((result, error) -> {
             if (error == null) {
                 System.out.println("ok " + System.nanoTime());
             }
         });
     }
 
-    private String state() {
+    private String statusLine() {
         LogStatus status = log.status();
         View view = log.channel().getView();
         String coordinator = view == null ? "-" : Utils.extractRaftId(view.getCoord());
@@ -134,8 +134,8 @@ final class WritingMember {
                 String.join(",", status.connected()));
     }
 
-    /** Remembers how many commands there were. */
-    private static final class Counter implements Replica {
+    /** A replica that only counts commands. */
+    private static final class CountingReplica implements Replica {
         private long count;
 
         @Override
