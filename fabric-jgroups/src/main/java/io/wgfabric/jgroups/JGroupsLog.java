@@ -7,7 +7,7 @@ import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.jgroups.net.Transport;
+import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.Member;
 import io.wgfabric.jgroups.stack.SnapshotPolicy;
@@ -381,7 +381,7 @@ public final class JGroupsLog implements ReplicatedLog {
                             Outcome.NOT_APPLIED, "a member needs TLS; plaintext is for the loopback address only");
                 }
             }
-            Transport transport = new Transport(
+            TransportConfig transport = new TransportConfig(
                     address,
                     advertised,
                     Objects.requireNonNull(members, "members"),

@@ -1,4 +1,4 @@
-/** The connections between members: who is at the other end, whether it lives, and what goes to it. */
+/** TCP connections between Raft members: authentication, keepalives and framing. */
 @NullMarked
 package io.wgfabric.jgroups.net;
 

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.net.Gate;
-import io.wgfabric.jgroups.net.Kind;
+import io.wgfabric.jgroups.net.FrameType;
+import io.wgfabric.jgroups.net.PeerAuthorizer;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -32,16 +32,16 @@ public final class ChannelTransport extends TP {
 
     /** Sends bytes to a member; never blocks, and what it cannot send is lost. */
     interface Sender {
-        boolean send(String member, Kind kind, byte[] content);
+        boolean send(String member, FrameType kind, byte[] content);
     }
 
     private final MemberAddress self;
     private final Sender sender;
-    private final Gate gate;
+    private final PeerAuthorizer gate;
     /** JGroups reads on a thread of its own, so that it holds up nothing else that comes. */
     private final ThreadPoolExecutor reader;
 
-    ChannelTransport(String self, Sender sender, Gate gate) {
+    ChannelTransport(String self, Sender sender, PeerAuthorizer gate) {
         this.self = new MemberAddress(self);
         this.sender = sender;
         this.gate = gate;
@@ -70,11 +70,11 @@ public final class ChannelTransport extends TP {
     /** Takes a message of JGroups that came from a member. */
     void received(String from, byte[] content) {
         if (content.length > MAX_MESSAGE) {
-            gate.refused(from, "a message of JGroups has " + content.length + " bytes");
+            gate.recordRejection(from, "a message of JGroups has " + content.length + " bytes");
             return;
         }
         if (!MessageFilter.admits(content)) {
-            gate.refused(from, "a message of JGroups has something in it that its members do not say");
+            gate.recordRejection(from, "a message of JGroups has something in it that its members do not say");
             return;
         }
         reader.execute(() -> {
@@ -103,7 +103,7 @@ public final class ChannelTransport extends TP {
     public void sendUnicast(PhysicalAddress to, byte[] data, int offset, int length) {
         byte[] content = new byte[length];
         System.arraycopy(data, offset, content, 0, length);
-        sender.send(((MemberAddress) to).member(), Kind.JGROUPS, content);
+        sender.send(((MemberAddress) to).member(), FrameType.JGROUPS, content);
     }
 
     private final class Check extends MaxOneThreadPerSender {
@@ -130,7 +130,7 @@ public final class ChannelTransport extends TP {
             if (source != null && who != null && who.equals(Utils.extractRaftId(source))) {
                 return true;
             }
-            gate.refused(String.valueOf(who), "it sent a message under another's name");
+            gate.recordRejection(String.valueOf(who), "it sent a message under another's name");
             return false;
         }
     }

@@ -6,10 +6,10 @@ import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.jgroups.net.Connections;
-import io.wgfabric.jgroups.net.Gate;
-import io.wgfabric.jgroups.net.Kind;
-import io.wgfabric.jgroups.net.Transport;
+import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.net.FrameType;
+import io.wgfabric.jgroups.net.PeerAuthorizer;
+import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * A running member makes its parts and connects them.
  *
  * <p>The {@code raft} thread owns the core and the log on disk, the {@code apply} thread owns the replica; the others
- * are the {@link Crew}'s. The event loop of {@link Connections} decodes frames and puts them into the mailbox.
+ * are the {@link Crew}'s. The event loop of {@link ConnectionManager} decodes frames and puts them into the mailbox.
  */
-public final class Member implements Connections.Receiver {
+public final class Member implements ConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(Member.class.getName());
     private static final long TIMER_MILLIS = 10;
 
@@ -58,8 +58,8 @@ public final class Member implements Connections.Receiver {
     private final SnapshotPolicy policy;
 
     private final Mailbox mailbox = new Mailbox();
-    private final Gate gate;
-    private final Connections connections;
+    private final PeerAuthorizer gate;
+    private final ConnectionManager connections;
     private final ChannelTransport transport;
     private final FabricRaft raft;
     private final Requests requests;
@@ -87,7 +87,7 @@ public final class Member implements Connections.Receiver {
             String self,
             Path directory,
             boolean bootstrap,
-            Transport transport,
+            TransportConfig transport,
             RaftSettings settings,
             SnapshotPolicy policy,
             int maxPending,
@@ -100,10 +100,10 @@ public final class Member implements Connections.Receiver {
         this.settings = settings;
         this.policy = policy;
         this.crew = new Crew(self);
-        this.gate = new Gate(admits, this::configuration);
+        this.gate = new PeerAuthorizer(admits, this::configuration);
         long origin = new SecureRandom().nextLong() | 1; // never 0, which means nobody
         this.connections =
-                new Connections(transport, transport.greeting(group, self, origin), gate, this::patience, this);
+                new ConnectionManager(transport, transport.handshake(group, self, origin), gate, this::patience, this);
         this.transport = new ChannelTransport(self, connections::send, gate);
         this.raft = new FabricRaft(self, new MemberFaces(this));
         this.requests = new Requests(
@@ -120,7 +120,7 @@ public final class Member implements Connections.Receiver {
 
     /** Returns how much of what others sent was dropped, because they may not send it. */
     public long refusals() {
-        return gate.refusals();
+        return gate.rejectionCount();
     }
 
     /** Returns the milliseconds after which a member that owes an answer is taken for dead: two election timeouts. */
@@ -180,7 +180,7 @@ public final class Member implements Connections.Receiver {
         WriteAheadLog disk = WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self));
         wal = disk;
         disk.measure(meter);
-        connections.setFounding(disk.founding());
+        connections.setBootstrapId(disk.founding());
         connections.start();
         if (bootstrap && disk.isNew()) {
             found(disk);
@@ -212,8 +212,8 @@ public final class Member implements Connections.Receiver {
      * to found by mistake, and a second cluster of one name would take it away from the first.
      */
     private void found(WriteAheadLog disk) throws IOException {
-        connections.awaitFirstRound(FOUNDER_MILLIS);
-        if (connections.founding() == 0) {
+        connections.awaitInitialDiscovery(FOUNDER_MILLIS);
+        if (connections.bootstrapId() == 0) {
             disk.bootstrap(self);
         } else {
             LOG.log(
@@ -231,7 +231,7 @@ public final class Member implements Connections.Receiver {
         if (disk.founding() == 0 && voters.equals(Configuration.of(List.of(self)))) {
             long number = new SecureRandom().nextLong() | 1;
             disk.belongsTo(number);
-            connections.setFounding(number);
+            connections.setBootstrapId(number);
         }
     }
 
@@ -253,17 +253,17 @@ public final class Member implements Connections.Receiver {
             applyThread.start();
             raftThread.start();
         }
-        connections.awaitFirstRound(VIEW_MILLIS);
+        connections.awaitInitialDiscovery(VIEW_MILLIS);
         channel().connect(group);
     }
 
     private boolean send(String member, Frame frame) {
-        return connections.send(member, Kind.LOG, Frame.encode(frame));
+        return connections.send(member, FrameType.RAFT, Frame.encode(frame));
     }
 
     @Override
-    public void received(String from, Kind kind, byte[] content) {
-        if (kind == Kind.JGROUPS) {
+    public void onFrame(String from, FrameType kind, byte[] content) {
+        if (kind == FrameType.JGROUPS) {
             transport.received(from, content);
             return;
         }
@@ -275,8 +275,8 @@ public final class Member implements Connections.Receiver {
             return;
         }
         boolean asks = frame instanceof Frame.Forward || frame instanceof Frame.Ask || frame instanceof Frame.Datagram;
-        if (asks ? !gate.asks(from) : !gate.replicates(from)) {
-            gate.refused(from, "it is no manager that the state knows");
+        if (asks ? !gate.maySendRequests(from) : !gate.mayReplicate(from)) {
+            gate.recordRejection(from, "it is no manager that the state knows");
         } else if (frame instanceof Frame.Consensus consensus) {
             mailbox.offer(new RaftEvent.Received(from, consensus.message()));
         } else if (frame instanceof Frame.Datagram datagram) {
@@ -300,21 +300,21 @@ public final class Member implements Connections.Receiver {
         try {
             command = target.onProposal(from, forward.command());
         } catch (RuntimeException e) {
-            gate.refused(from, "no replica could apply its command: " + e.getMessage());
+            gate.recordRejection(from, "no replica could apply its command: " + e.getMessage());
             return;
         }
         requests.received(from, new Frame.Forward(forward.term(), forward.origin(), forward.request(), command));
     }
 
     @Override
-    public void changed() {
-        if (connections.founding() == 0) {
+    public void onConnectivityChange() {
+        if (connections.bootstrapId() == 0) {
             connections.connected().stream()
-                    .map(connections::greetingOf)
-                    .filter(greeting -> greeting != null && greeting.founding() != 0)
+                    .map(connections::handshakeOf)
+                    .filter(greeting -> greeting != null && greeting.bootstrapId() != 0)
                     .findFirst()
                     .ifPresent(greeting -> {
-                        connections.setFounding(greeting.founding());
+                        connections.setBootstrapId(greeting.bootstrapId());
                         crew.snapshots().execute(() -> runOrHalt(this::adopt));
                     });
         }
@@ -337,7 +337,7 @@ public final class Member implements Connections.Receiver {
         if (disk != null) {
             try {
                 if (disk.founding() == 0) {
-                    disk.belongsTo(connections.founding());
+                    disk.belongsTo(connections.bootstrapId());
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -11,7 +11,7 @@ import org.jgroups.PhysicalAddress;
 import org.jgroups.conf.ClassConfigurator;
 
 /**
- * A member's id, in the place where JGroups has the address of a machine: {@link io.wgfabric.jgroups.net.Connections}
+ * A member's id, in the place where JGroups has the address of a machine: {@link io.wgfabric.jgroups.net.ConnectionManager}
  * know where the member is, so JGroups need not hear when it moves.
  */
 public final class MemberAddress implements PhysicalAddress, Constructable<MemberAddress> {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.net.Gate;
+import io.wgfabric.jgroups.net.PeerAuthorizer;
 import io.wgfabric.jgroups.raft.Configuration;
 import java.util.List;
 import java.util.Set;
@@ -26,7 +26,9 @@ class DirectoryTest {
     @Test
     void whoIsConnectedToNobody_waitsForNoAnswer() throws Exception {
         ChannelTransport transport = new ChannelTransport(
-                "a", (to, kind, content) -> asked.add(to), new Gate(member -> true, () -> Configuration.NONE));
+                "a",
+                (to, kind, content) -> asked.add(to),
+                new PeerAuthorizer(member -> true, () -> Configuration.NONE));
         try (JChannel channel =
                 new JChannel(transport, directory, new NAKACK2().useMcastXmit(false), new UNICAST3(), new GMS())) {
             channel.connect("directory-test");

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.net.Gate;
+import io.wgfabric.jgroups.net.PeerAuthorizer;
 import io.wgfabric.jgroups.raft.Configuration;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
@@ -66,10 +66,10 @@ class MessageFilterTest {
 
     @Test
     void objectOfAnotherMember_isNeverMade() throws Exception {
-        Gate gate = new Gate(member -> true, () -> Configuration.NONE);
+        PeerAuthorizer gate = new PeerAuthorizer(member -> true, () -> Configuration.NONE);
         ChannelTransport transport = new ChannelTransport("a", (member, kind, content) -> true, gate);
         transport.received("b", written(new ObjectMessage(null, new Foreign())));
-        await().until(() -> gate.refusals() + MADE.get() > 0);
+        await().until(() -> gate.rejectionCount() + MADE.get() > 0);
         assertEquals(0, MADE.get());
     }
 

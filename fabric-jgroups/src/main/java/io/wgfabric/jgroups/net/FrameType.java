@@ -1,0 +1,41 @@
+package io.wgfabric.jgroups.net;
+
+/** The type of a frame on a connection between members. The codes are part of the wire format and must not change. */
+public enum FrameType {
+    /** A {@link Handshake}, the first frame that each side sends. */
+    HANDSHAKE(1),
+    /** A keepalive reply to any frame; it needs no reply itself. */
+    PONG(2),
+    /** A keepalive probe that requests a reply. */
+    PING(3),
+    /** The listen addresses of other members. */
+    ADDRESSES(4),
+    /** A Raft log message. */
+    RAFT(5),
+    /** A JGroups message. */
+    JGROUPS(6);
+
+    private final int code;
+
+    FrameType(int code) {
+        this.code = code;
+    }
+
+    int code() {
+        return code;
+    }
+
+    /**
+     * Returns the frame type with this wire code.
+     *
+     * @throws IllegalArgumentException if the code is unknown
+     */
+    static FrameType of(int code) {
+        for (FrameType type : values()) {
+            if (type.code == code) {
+                return type;
+            }
+        }
+        throw new IllegalArgumentException("unknown kind of frame " + code);
+    }
+}

@@ -1,0 +1,39 @@
+package io.wgfabric.jgroups.net;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The network settings of a Raft member. All traffic between members uses one TCP port.
+ *
+ * @param bind the address to listen on
+ * @param advertised the address announced to other members instead, behind NAT or in a container
+ * @param members supplies the current member addresses; called every second, and unresolved names are resolved each
+ *     time
+ * @param tls the context for mutual TLS 1.3, or null for plaintext in tests
+ * @param memberIdExtractor maps a certificate chain (leaf first) to a member ID; called throughout the life of a
+ *     connection
+ * @param sourceFilter tests the source address of each inbound connection, before TLS
+ */
+public record TransportConfig(
+        InetSocketAddress bind,
+        @Nullable InetSocketAddress advertised,
+        Supplier<List<InetSocketAddress>> members,
+        @Nullable SSLContext tls,
+        Function<X509Certificate[], Optional<String>> memberIdExtractor,
+        Predicate<InetAddress> sourceFilter) {
+
+    /** Returns the initial handshake of a member, which has no bootstrap ID yet. */
+    public Handshake handshake(String group, String member, long incarnation) {
+        InetSocketAddress address = advertised == null ? bind : advertised;
+        return new Handshake(group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());
+    }
+}
