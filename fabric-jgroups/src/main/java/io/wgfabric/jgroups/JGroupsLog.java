@@ -178,7 +178,7 @@ public final class JGroupsLog implements ReplicatedLog {
         private Predicate<InetAddress> sourceFilter = address -> true;
         private boolean plaintext;
         private boolean bootstrap;
-        private RaftSettings settings = RaftSettings.standard();
+        private RaftSettings settings = RaftSettings.defaults();
         private long snapshotEntries = 20_000;
         private long snapshotBytes = 32L << 20;
         private long retainedEntries = 2_000;

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups;
 
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.Closeable;
@@ -44,13 +44,13 @@ public final class OfflineLog implements Closeable {
      * because a quorum may have acknowledged any of them.
      */
     public void replay(Replica replica) throws IOException {
-        Restored state = wal.restored();
+        PersistentState state = wal.restored();
         SnapshotFiles.Stored snapshot = wal.snapshots().newest();
         if (snapshot != null) {
             replica.restore(wal.snapshots().read(snapshot));
         }
-        for (Entry entry : state.entries()) {
-            if (entry.index() > state.snapshot().index() && entry.kind() == Entry.Kind.COMMAND) {
+        for (RaftEntry entry : state.entries()) {
+            if (entry.index() > state.snapshot().index() && entry.kind() == RaftEntry.Kind.COMMAND) {
                 replica.apply(entry.index(), entry.data());
             }
         }

@@ -3,7 +3,7 @@ package io.wgfabric.jgroups;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.wgfabric.jgroups.raft.Configuration;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
@@ -98,7 +98,7 @@ public final class GoldenFiles {
         if (value instanceof List<?> items) {
             return items.stream().map(GoldenFiles::describe).toList().toString();
         }
-        if (!(value instanceof Record record) || value instanceof Enum || value instanceof Configuration) {
+        if (!(value instanceof Record record) || value instanceof Enum || value instanceof VoterConfiguration) {
             return String.valueOf(value);
         }
         StringBuilder out = new StringBuilder(record.getClass().getSimpleName()).append('[');

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.LogException;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,11 +63,11 @@ class OfflineLogTest {
     /** Writes a command directly to disk, as if the leader had crashed before any follower acknowledged it. */
     private void writeUncommitted(String id, String command) throws IOException {
         try (WriteAheadLog wal = WriteAheadLog.open(tempDir.resolve(id), WriteAheadLog.owner(cluster.name(), id))) {
-            Restored state = wal.restored();
-            Entry last = state.entries().get(state.entries().size() - 1);
-            Entry next = new Entry(
-                    last.index() + 1, last.term(), Entry.Kind.COMMAND, last.origin(), 99, command.getBytes(UTF_8));
-            wal.append(List.of(next), state.commit());
+            PersistentState state = wal.restored();
+            RaftEntry last = state.entries().get(state.entries().size() - 1);
+            RaftEntry next = new RaftEntry(
+                    last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, last.origin(), 99, command.getBytes(UTF_8));
+            wal.append(List.of(next), state.commitIndex());
         }
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.net;
 
-import io.wgfabric.jgroups.raft.Configuration;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -16,7 +16,7 @@ public final class PeerAuthorizer {
     private static final int MAX_LOGGED_PEERS = 64;
 
     private final Predicate<String> memberFilter;
-    private final Supplier<Configuration> configuration;
+    private final Supplier<VoterConfiguration> configuration;
     private final Set<String> loggedPeers = ConcurrentHashMap.newKeySet();
     private final LongAdder rejections = new LongAdder();
 
@@ -25,14 +25,14 @@ public final class PeerAuthorizer {
      *
      * @param memberFilter tests a member ID; called for every message, so it must be fast
      */
-    public PeerAuthorizer(Predicate<String> memberFilter, Supplier<Configuration> configuration) {
+    public PeerAuthorizer(Predicate<String> memberFilter, Supplier<VoterConfiguration> configuration) {
         this.memberFilter = memberFilter;
         this.configuration = configuration;
     }
 
     /** Returns whether a member may take part in consensus. */
     public boolean mayReplicate(String member) {
-        return memberFilter.test(member) || configuration.get().has(member);
+        return memberFilter.test(member) || configuration.get().contains(member);
     }
 
     /** Returns whether a member may submit commands, reads and membership changes, and send datagrams. */

@@ -1,21 +1,24 @@
 package io.wgfabric.jgroups.raft;
 
-import io.wgfabric.jgroups.raft.Message.AppendRequest;
-import io.wgfabric.jgroups.raft.Message.AppendResponse;
-import io.wgfabric.jgroups.raft.Message.SnapshotRequest;
-import io.wgfabric.jgroups.raft.Message.SnapshotResponse;
 import io.wgfabric.jgroups.raft.RaftCore.Role;
+import io.wgfabric.jgroups.raft.RaftMessage.AppendRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.AppendResponse;
+import io.wgfabric.jgroups.raft.RaftMessage.SnapshotRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.SnapshotResponse;
 import java.io.ByteArrayOutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** A follower's side of replication (dissertation sections 3.5 and 5.1). The message's term is the current one. */
+/**
+ * Handles log replication on a follower (dissertation sections 3.5 and 5.1). Every message passed in has the current
+ * term.
+ */
 final class FollowerRole {
 
-    /** A snapshot that is coming in. Pieces of any other snapshot or of another leader do not mix with it. */
-    private record Incoming(
+    /** A partially received snapshot. Chunks of another snapshot or from another leader are never mixed in. */
+    private record IncomingSnapshot(
             String from, long term, SnapshotMeta meta, long size, int checksum, ByteArrayOutputStream bytes) {
-        boolean fits(String sender, SnapshotRequest request) {
+        boolean matches(String sender, SnapshotRequest request) {
             return from.equals(sender)
                     && term == request.term()
                     && meta.equals(request.meta())
@@ -23,50 +26,52 @@ final class FollowerRole {
                     && checksum == request.checksum();
         }
 
-        boolean isIntact(byte[] whole) {
+        boolean hasValidChecksum(byte[] data) {
             CRC32C crc = new CRC32C();
-            crc.update(whole);
+            crc.update(data);
             return (int) crc.getValue() == checksum;
         }
     }
 
     private final RaftCore core;
-    private @Nullable Incoming incoming;
+    private @Nullable IncomingSnapshot incoming;
 
     FollowerRole(RaftCore core) {
         this.core = core;
     }
 
-    void append(String from, AppendRequest request) {
-        follow(from);
-        core.probation.heard(request.commit());
-        long round = core.probation.confirmed(request.round());
-        long previous = request.previousIndex();
-        long verified = previous + request.entries().size();
-        if (previous > core.commit && !matches(previous, request.previousTerm())) {
-            // Nothing is deleted on a mismatch: only an entry of the leader's that differs proves a conflict.
-            core.send(from, new AppendResponse(core.term, round, false, previous, hint(previous)));
+    void handleAppendRequest(String from, AppendRequest request) {
+        acceptLeader(from);
+        core.probation.onLeaderCommit(request.commit());
+        long round = core.probation.roundToConfirm(request.round());
+        long previousIndex = request.previousIndex();
+        long verifiedIndex = previousIndex + request.entries().size();
+        if (previousIndex > core.commitIndex && !matches(previousIndex, request.previousTerm())) {
+            // Do not truncate on a mismatch: only a differing entry from the leader proves a conflict.
+            core.send(from, new AppendResponse(core.term, round, false, previousIndex, conflictHint(previousIndex)));
             return;
         }
-        if (previous <= core.commit && core.log.knows(previous) && core.log.term(previous) != request.previousTerm()) {
-            throw divergence(previous, request.previousTerm());
+        if (previousIndex <= core.commitIndex
+                && core.log.hasTerm(previousIndex)
+                && core.log.term(previousIndex) != request.previousTerm()) {
+            throw divergenceError(previousIndex, request.previousTerm());
         }
-        long expected = previous + 1;
-        for (Entry entry : request.entries()) {
-            if (entry.index() != expected++) {
+        long expectedIndex = previousIndex + 1;
+        for (RaftEntry entry : request.entries()) {
+            if (entry.index() != expectedIndex++) {
                 throw new IllegalStateException("entry " + entry.index() + " out of order in a message of " + from);
             }
-            accept(entry);
+            appendIfAbsent(entry);
         }
-        // Section 3.5: the commit index moves only as far as this request has verified.
-        core.commit = Math.max(core.commit, Math.min(request.commit(), verified));
-        // A committed entry matches every later leader (leader completeness), so it counts as verified too.
-        long matched = Math.max(verified, core.commit);
-        core.probation.proceed(from);
-        core.send(from, new AppendResponse(core.term, round, true, core.probation.acknowledged(matched), 0));
+        // Section 3.5: advance the commit index only as far as this request has verified the log.
+        core.commitIndex = Math.max(core.commitIndex, Math.min(request.commit(), verifiedIndex));
+        // Committed entries match every later leader's log (Leader Completeness), so they also count as verified.
+        long matchIndex = Math.max(verifiedIndex, core.commitIndex);
+        core.probation.advance(from);
+        core.send(from, new AppendResponse(core.term, round, true, core.probation.indexToAcknowledge(matchIndex), 0));
     }
 
-    private void follow(String from) {
+    private void acceptLeader(String from) {
         if (core.role == Role.LEADER) {
             throw new IllegalStateException("two leaders in term " + core.term + ": this member and " + from);
         }
@@ -75,70 +80,74 @@ final class FollowerRole {
         }
         core.role = Role.FOLLOWER;
         core.leader = from;
-        core.elections.heardFromLeader();
+        core.elections.onLeaderContact();
     }
 
     private boolean matches(long index, long term) {
-        return core.log.knows(index) && core.log.term(index) == term;
+        return core.log.hasTerm(index) && core.log.term(index) == term;
     }
 
     /**
-     * Appends an entry unless the log has it (section 3.5). It deletes only from the first entry whose term differs,
-     * and never at or below the commit index.
+     * Appends an entry unless the log already contains it (section 3.5). Truncates only from the first entry with a
+     * different term, and never at or below the commit index.
      */
-    private void accept(Entry entry) {
+    private void appendIfAbsent(RaftEntry entry) {
         if (entry.index() <= core.log.lastIndex()) {
-            if (!core.log.knows(entry.index())) {
-                return; // compacted, therefore committed, therefore the same
+            if (!core.log.hasTerm(entry.index())) {
+                return; // compacted, so committed and identical
             }
             if (core.log.term(entry.index()) == entry.term()) {
                 return;
             }
-            if (entry.index() <= core.commit) {
-                throw divergence(entry.index(), entry.term());
+            if (entry.index() <= core.commitIndex) {
+                throw divergenceError(entry.index(), entry.term());
             }
             core.truncateFrom(entry.index());
         }
         core.append(entry);
     }
 
-    private IllegalStateException divergence(long index, long term) {
+    private IllegalStateException divergenceError(long index, long term) {
         return new IllegalStateException("the leader has term " + term + " at index " + index + ", which is committed"
                 + " here with term " + core.log.term(index)
                 + ": this member's data belong to another cluster or history; remove it from the voters, move its data"
                 + " directory away and let it join again");
     }
 
-    /** The last index at which the logs may agree: whole terms are skipped at once, down to the commit index. */
-    private long hint(long previous) {
-        long index = Math.min(previous, core.log.lastIndex());
-        if (index < previous) {
-            return Math.max(index, core.commit);
+    /**
+     * Returns the last index at which the logs may match, skipping the whole conflicting term but stopping at the
+     * commit index.
+     */
+    private long conflictHint(long previousIndex) {
+        long index = Math.min(previousIndex, core.log.lastIndex());
+        if (index < previousIndex) {
+            return Math.max(index, core.commitIndex);
         }
-        long conflicting = core.log.term(index);
-        while (index > core.commit && core.log.term(index) == conflicting) {
+        long conflictTerm = core.log.term(index);
+        while (index > core.commitIndex && core.log.term(index) == conflictTerm) {
             index--;
         }
         return index;
     }
 
     /**
-     * Takes a piece of a snapshot: one transfer at a time, pieces in order, and nothing at or below the commit index.
+     * Handles a snapshot chunk. Only one transfer runs at a time, chunks must arrive in order, and snapshots at or
+     * below the commit index are ignored.
      */
-    void snapshotChunk(String from, SnapshotRequest request) {
-        follow(from);
-        long round = core.probation.confirmed(request.round());
-        if (request.meta().index() <= core.commit) {
+    void handleSnapshotRequest(String from, SnapshotRequest request) {
+        acceptLeader(from);
+        long round = core.probation.roundToConfirm(request.round());
+        if (request.meta().index() <= core.commitIndex) {
             incoming = null;
-            core.send(from, new AppendResponse(core.term, round, true, core.commit, 0));
+            core.send(from, new AppendResponse(core.term, round, true, core.commitIndex, 0));
             return;
         }
         if (request.size() > core.settings.maxSnapshotBytes()) {
             throw new IllegalStateException("a snapshot of " + request.size() + " bytes is over the limit");
         }
-        Incoming current = incoming;
-        if (current == null || !current.fits(from, request)) {
-            current = new Incoming(
+        IncomingSnapshot current = incoming;
+        if (current == null || !current.matches(from, request)) {
+            current = new IncomingSnapshot(
                     from,
                     request.term(),
                     request.meta(),
@@ -147,26 +156,25 @@ final class FollowerRole {
                     new ByteArrayOutputStream());
             incoming = current;
         }
-        boolean next = request.offset() == current.bytes().size();
-        if (next && request.offset() + request.data().length <= request.size()) {
+        boolean inOrder = request.offset() == current.bytes().size();
+        if (inOrder && request.offset() + request.data().length <= request.size()) {
             current.bytes().writeBytes(request.data());
         }
         long received = current.bytes().size();
-        byte[] whole = received < request.size() ? null : current.bytes().toByteArray();
-        if (whole != null && !current.isIntact(whole)) {
-            // The bytes are not what the sender wrote: none of them is used, and the snapshot is asked for from the
-            // start.
+        byte[] data = received < request.size() ? null : current.bytes().toByteArray();
+        if (data != null && !current.hasValidChecksum(data)) {
+            // Checksum mismatch: discard the data and request the snapshot again from offset 0.
             incoming = null;
             received = 0;
-            whole = null;
+            data = null;
         }
-        if (whole == null) {
+        if (data == null) {
             core.send(
                     from, new SnapshotResponse(core.term, round, request.meta().index(), received));
             return;
         }
         incoming = null;
-        core.restore(request.meta(), whole);
-        core.send(from, new AppendResponse(core.term, round, true, core.commit, 0));
+        core.restore(request.meta(), data);
+        core.send(from, new AppendResponse(core.term, round, true, core.commitIndex, 0));
     }
 }

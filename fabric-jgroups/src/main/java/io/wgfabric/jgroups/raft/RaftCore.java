@@ -1,15 +1,15 @@
 package io.wgfabric.jgroups.raft;
 
-import io.wgfabric.jgroups.raft.Effects.Refusal;
-import io.wgfabric.jgroups.raft.Effects.Send;
-import io.wgfabric.jgroups.raft.Message.AppendRequest;
-import io.wgfabric.jgroups.raft.Message.AppendResponse;
-import io.wgfabric.jgroups.raft.Message.Readmit;
-import io.wgfabric.jgroups.raft.Message.SnapshotRequest;
-import io.wgfabric.jgroups.raft.Message.SnapshotResponse;
-import io.wgfabric.jgroups.raft.Message.TimeoutNow;
-import io.wgfabric.jgroups.raft.Message.VoteRequest;
-import io.wgfabric.jgroups.raft.Message.VoteResponse;
+import io.wgfabric.jgroups.raft.RaftEffects.OutboundMessage;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftMessage.AppendRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.AppendResponse;
+import io.wgfabric.jgroups.raft.RaftMessage.ReadmitRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.SnapshotRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.SnapshotResponse;
+import io.wgfabric.jgroups.raft.RaftMessage.TimeoutNow;
+import io.wgfabric.jgroups.raft.RaftMessage.VoteRequest;
+import io.wgfabric.jgroups.raft.RaftMessage.VoteResponse;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -18,15 +18,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consensus of one member: events and the time go in, {@link Effects} come out. Not thread-safe; one thread owns
- * term, vote, role and log. The caller carries out all effects of a step before the next one, and stops for good when
- * it cannot.
+ * The pure Raft state machine of one member: it takes events and the current time, and returns {@link RaftEffects}. Not
+ * thread-safe; a single thread owns the term, vote, role and log. The caller must execute all effects of a step before
+ * the next step, and stop permanently if it cannot.
  *
- * <p>An exception means that a rule would be broken (such as a conflict below the commit index): the member must halt.
+ * <p>An exception means that a safety invariant would be violated, such as a conflict below the commit index; the
+ * member must halt.
  */
 public final class RaftCore {
 
-    /** The role of a member. A follower that its own configuration does not list is a learner. */
+    /** The Raft role of a member. A follower that is not in its own configuration is a learner. */
     public enum Role {
         FOLLOWER,
         PRE_CANDIDATE,
@@ -34,163 +35,164 @@ public final class RaftCore {
         LEADER
     }
 
-    /** The round before the first one of any leader; it confirms nothing. */
+    /** The heartbeat round that precedes a leader's first round; it never confirms leadership. */
     static final long NO_ROUND = 0;
 
     final String self;
     final RaftSettings settings;
-    final EntryLog log;
-    final Probation probation;
-    final Elections elections;
-    final Leading leading;
-    final FollowerRole following;
+    final InMemoryLog log;
+    final VoterProbation probation;
+    final ElectionHandler elections;
+    final LeaderRole leaderRole;
+    final FollowerRole followerRole;
 
-    /** Configurations by the index of their entry, the snapshot's (or none) first; the last one is in force. */
-    final TreeMap<Long, Configuration> configurations = new TreeMap<>();
+    /** Configurations by log index. The first is the snapshot's (possibly empty); the last is active. */
+    final TreeMap<Long, VoterConfiguration> configurations = new TreeMap<>();
 
     Role role = Role.FOLLOWER;
     long term;
-    /** This run of the member led none of the terms up to this one; an earlier run may have led them. */
+    /** The last term that an earlier incarnation may have led. This incarnation led no term up to and including it. */
     private long startTerm;
 
     @Nullable String vote;
 
     @Nullable String leader;
 
-    long commit;
-    /** The member's own time: it begins at the first step, and stands still while the process does. */
+    long commitIndex;
+    /** The member's logical time in milliseconds. It starts at the first step and excludes process pauses. */
     long now;
-    /** The time of the caller's clock at the last step. */
-    private long clock;
+    /** The caller's clock at the last step. */
+    private long lastClockMillis;
 
-    private boolean stepped;
+    private boolean clockStarted;
     SnapshotMeta snapshot;
     long snapshotSize;
     Set<String> connected = new TreeSet<>();
-    Effects out = new Effects();
+    RaftEffects effects = new RaftEffects();
 
-    /** The last index that is on disk here. */
-    long persisted;
-    /** The last index that was given to the caller to be written. */
-    private long handed;
-    /** The last committed index that was given to the caller to be applied. */
-    private long delivered;
+    /** The last index known to be on the local disk. */
+    long persistedIndex;
+    /** The last index passed to the caller for writing. */
+    private long flushedIndex;
+    /** The last committed index passed to the caller for applying. */
+    private long deliveredIndex;
 
     private long writtenTerm;
     private @Nullable String writtenVote;
     private boolean writtenProbation;
 
-    public RaftCore(String self, RaftSettings settings, Jitter jitter, Restored disk) {
+    public RaftCore(String self, RaftSettings settings, JitterSource jitter, PersistentState state) {
         this.self = self;
         this.settings = settings;
-        this.log = new EntryLog(disk.baseIndex(), disk.baseTerm(), disk.entries());
-        this.term = disk.term();
+        this.log = new InMemoryLog(state.baseIndex(), state.baseTerm(), state.entries());
+        this.term = state.term();
         this.startTerm = term;
-        this.vote = disk.vote();
+        this.vote = state.vote();
         this.writtenTerm = term;
         this.writtenVote = vote;
-        this.snapshot = disk.snapshot();
-        this.snapshotSize = disk.snapshotSize();
-        this.persisted = log.lastIndex();
-        this.handed = persisted;
-        this.delivered = snapshot.index();
-        this.commit = Math.max(snapshot.index(), Math.min(disk.commit(), persisted));
-        if (log.baseIndex() > snapshot.index() || persisted < snapshot.index()) {
-            throw new IllegalStateException("log " + log.baseIndex() + ".." + persisted
+        this.snapshot = state.snapshot();
+        this.snapshotSize = state.snapshotSize();
+        this.persistedIndex = log.lastIndex();
+        this.flushedIndex = persistedIndex;
+        this.deliveredIndex = snapshot.index();
+        this.commitIndex = Math.max(snapshot.index(), Math.min(state.commitIndex(), persistedIndex));
+        if (log.baseIndex() > snapshot.index() || persistedIndex < snapshot.index()) {
+            throw new IllegalStateException("log " + log.baseIndex() + ".." + persistedIndex
                     + " does not reach the snapshot at " + snapshot.index());
         }
-        // Latest configuration entry in the log, else the snapshot's (section 4.1): taken from the data alone.
+        // Section 4.1: use the latest configuration in the log, or else the snapshot's. Only stored data counts.
         configurations.put(snapshot.index(), snapshot.configuration());
-        for (Entry entry : disk.entries()) {
+        for (RaftEntry entry : state.entries()) {
             if (entry.index() > snapshot.index()) {
-                noteConfiguration(entry);
+                trackConfiguration(entry);
             }
         }
-        this.probation = new Probation(this, disk.probation(), 1 + jitter.below(Long.MAX_VALUE));
-        this.writtenProbation = disk.probation();
-        this.elections = new Elections(this, jitter);
-        this.leading = new Leading(this);
-        this.following = new FollowerRole(this);
+        this.probation = new VoterProbation(this, state.probation(), 1 + jitter.nextLong(Long.MAX_VALUE));
+        this.writtenProbation = state.probation();
+        this.elections = new ElectionHandler(this, jitter);
+        this.leaderRole = new LeaderRole(this);
+        this.followerRole = new FollowerRole(this);
     }
 
     /**
-     * Takes events in order, then lets the time pass.
+     * Processes the events in order, then runs the timers.
      *
-     * @param nowMillis a monotonic time
+     * @param nowMillis the current monotonic time
      */
-    public Effects step(long nowMillis, List<RaftEvent> events) {
-        pass(nowMillis);
-        out = new Effects();
-        elections.arm();
+    public RaftEffects step(long nowMillis, List<RaftEvent> events) {
+        advanceClock(nowMillis);
+        effects = new RaftEffects();
+        elections.beginStep();
         for (RaftEvent event : events) {
             dispatch(event);
         }
         elections.tick();
-        finish();
-        return out;
+        endStep();
+        return effects;
     }
 
     /**
-     * Lets the member's own time pass. A process that did not run for a while (short of processor time, a slow disk, a
-     * paused machine) could hear nobody, so that time says nothing of the others: of a longer gap between two steps one
-     * heartbeat counts. Fixed timing counts all.
+     * Advances the logical clock by at most one heartbeat interval. A paused process (CPU starvation, slow disk,
+     * suspended VM) cannot receive messages, so a longer gap is no evidence that other members have failed. With fixed
+     * timing, the full gap counts.
      */
-    private void pass(long nowMillis) {
-        long passed = stepped ? Math.max(0, nowMillis - clock) : 0;
-        clock = stepped ? clock + passed : nowMillis;
-        stepped = true;
-        now += settings.electionDoublings() == 0 ? passed : Math.min(passed, settings.heartbeatMillis());
+    private void advanceClock(long nowMillis) {
+        long elapsed = clockStarted ? Math.max(0, nowMillis - lastClockMillis) : 0;
+        lastClockMillis = clockStarted ? lastClockMillis + elapsed : nowMillis;
+        clockStarted = true;
+        now += settings.electionDoublings() == 0 ? elapsed : Math.min(elapsed, settings.heartbeatMillis());
     }
 
     /**
-     * Returns the milliseconds until the next step is due without any event: until the next heartbeat of a leader, or
-     * the election deadline of any other member. Never more than a heartbeat, since of a longer gap no more counts.
+     * Returns the time until the next step is due if no event arrives: the next heartbeat on a leader, or the election
+     * deadline on other members. It is capped at one heartbeat interval, because the logical clock advances no further
+     * per step.
      */
-    public long restMillis() {
-        long due = role == Role.LEADER ? leading.replication.nextHeartbeat() : elections.deadline();
-        return Math.max(1, Math.min(due - now, settings.heartbeatMillis()));
+    public long millisUntilNextStep() {
+        long deadline = role == Role.LEADER ? leaderRole.replicator.nextHeartbeat() : elections.deadline();
+        return Math.max(1, Math.min(deadline - now, settings.heartbeatMillis()));
     }
 
     private void dispatch(RaftEvent event) {
-        if (event instanceof RaftEvent.Received received) {
+        if (event instanceof RaftEvent.MessageReceived received) {
             receive(received.from(), received.message());
-        } else if (event instanceof RaftEvent.Propose propose) {
-            // This member does not remember what an earlier run of it led: the command may be in the log, and after a
-            // refusal it would be proposed again.
-            if (propose.term() > startTerm && !writtenProbation) {
-                leading.propose(propose);
+        } else if (event instanceof RaftEvent.Proposal proposal) {
+            // An earlier incarnation may have led that term and appended the command. A rejection would cause a
+            // duplicate proposal, so ignore it.
+            if (proposal.term() > startTerm && !writtenProbation) {
+                leaderRole.propose(proposal);
             }
-        } else if (event instanceof RaftEvent.Persisted done) {
-            // A truncation in between has lowered the last index; what was written then does not count.
-            persisted = Math.max(persisted, Math.min(done.index(), handed));
-        } else if (event instanceof RaftEvent.Read read) {
-            leading.reads.ask(read);
-        } else if (event instanceof RaftEvent.Change change) {
-            leading.membership.change(change);
-        } else if (event instanceof RaftEvent.Transfer transfer) {
-            leading.transfer.begin(transfer.target());
-        } else if (event instanceof RaftEvent.Connected hint) {
-            TreeSet<String> back = new TreeSet<>(hint.members());
-            back.removeAll(connected);
-            connected = new TreeSet<>(hint.members());
-            leading.replication.syncPeers();
-            leading.replication.resend(back);
+        } else if (event instanceof RaftEvent.LogPersisted persisted) {
+            // The log may have been truncated since the write; the truncated entries do not count.
+            persistedIndex = Math.max(persistedIndex, Math.min(persisted.index(), flushedIndex));
+        } else if (event instanceof RaftEvent.ReadIndexRequest read) {
+            leaderRole.reads.handleRead(read);
+        } else if (event instanceof RaftEvent.MembershipChange change) {
+            leaderRole.membership.handleChange(change);
+        } else if (event instanceof RaftEvent.TransferLeadership transfer) {
+            leaderRole.transfer.start(transfer.target());
+        } else if (event instanceof RaftEvent.ConnectivityChanged connectivity) {
+            TreeSet<String> reconnected = new TreeSet<>(connectivity.members());
+            reconnected.removeAll(connected);
+            connected = new TreeSet<>(connectivity.members());
+            leaderRole.replicator.syncPeers();
+            leaderRole.replicator.onReconnected(reconnected);
         } else if (event instanceof RaftEvent.SnapshotTaken taken) {
-            snapshotTaken(taken);
+            onSnapshotTaken(taken);
         } else {
             throw new IllegalArgumentException("unknown event " + event);
         }
     }
 
-    private void receive(String from, Message message) {
-        elections.heard(from);
+    private void receive(String from, RaftMessage message) {
+        elections.onMessageFrom(from);
         if (message.term() > term) {
             if (message instanceof VoteRequest request) {
                 if (from.equals(leader)) {
-                    leader = null; // a member that asks for votes leads no more, so no lease holds
+                    leader = null; // a campaigning leader has given up its lease
                 }
-                // Section 4.2.3: a member that hears from a live leader ignores candidates, and keeps even its term.
-                if (!request.transfer() && elections.leaseHolds()) {
+                // Section 4.2.3: while the leader lease holds, ignore candidates and do not adopt their term.
+                if (!request.transfer() && elections.hasLeaderLease()) {
                     return;
                 }
                 if (!request.pre()) {
@@ -200,34 +202,34 @@ public final class RaftCore {
                 becomeFollower(message.term(), null);
             }
         } else if (message.term() < term) {
-            answerStale(from, message);
+            rejectStaleTerm(from, message);
             return;
         }
         if (message instanceof AppendRequest request) {
-            following.append(from, request);
+            followerRole.handleAppendRequest(from, request);
         } else if (message instanceof AppendResponse response) {
-            leading.replication.acknowledged(from, response);
+            leaderRole.replicator.handleAppendResponse(from, response);
         } else if (message instanceof VoteRequest request) {
-            elections.requested(from, request);
+            elections.handleVoteRequest(from, request);
         } else if (message instanceof VoteResponse response) {
-            elections.answered(from, response);
+            elections.handleVoteResponse(from, response);
         } else if (message instanceof SnapshotRequest request) {
-            following.snapshotChunk(from, request);
+            followerRole.handleSnapshotRequest(from, request);
         } else if (message instanceof SnapshotResponse response) {
-            leading.replication.chunkAcknowledged(from, response);
+            leaderRole.replicator.handleSnapshotResponse(from, response);
         } else if (message instanceof TimeoutNow) {
-            elections.timeoutNow();
-        } else if (message instanceof Readmit request) {
-            leading.readmit(from, request.token());
+            elections.handleTimeoutNow();
+        } else if (message instanceof ReadmitRequest request) {
+            leaderRole.handleReadmit(from, request.token());
         }
     }
 
     /**
-     * Tells the new term to a member that speaks in an old one; otherwise a member with a high term stays deaf for
-     * ever. The answer carries no round: the member that asked may lead the new term by now, with rounds that begin
-     * anew after a restart, and what was said to its predecessor must not confirm its reads (section 6.4).
+     * Rejects a request from an earlier term with the current term; otherwise a member with a higher term could never
+     * rejoin. The response carries no round: the sender may be the leader of the new term by now, with rounds reset by
+     * a restart, and a response to its old request must not confirm its reads (section 6.4).
      */
-    private void answerStale(String from, Message message) {
+    private void rejectStaleTerm(String from, RaftMessage message) {
         if (message instanceof VoteRequest request) {
             send(from, new VoteResponse(term, request.pre(), false));
         } else if (message instanceof AppendRequest || message instanceof SnapshotRequest) {
@@ -235,32 +237,32 @@ public final class RaftCore {
         }
     }
 
-    private void finish() {
+    private void endStep() {
         if (role == Role.LEADER) {
-            leading.finish();
-            out.kept(leading.replication.kept());
+            leaderRole.endStep();
+            effects.pinnedSnapshot(leaderRole.replicator.pinnedSnapshot());
         }
-        probation.finish();
-        if (term != writtenTerm || !Objects.equals(vote, writtenVote) || probation.isOn() != writtenProbation) {
-            out.hardState(new Effects.HardState(term, vote, probation.isOn()));
+        probation.endStep();
+        if (term != writtenTerm || !Objects.equals(vote, writtenVote) || probation.isActive() != writtenProbation) {
+            effects.hardState(new RaftEffects.HardState(term, vote, probation.isActive()));
             writtenTerm = term;
             writtenVote = vote;
-            // It is not known which terms the run before the loss led; by now there have been no later ones.
-            startTerm = writtenProbation && !probation.isOn() ? term : startTerm;
-            writtenProbation = probation.isOn();
+            // The terms led before the disk loss are unknown, but none is later than the current term.
+            startTerm = writtenProbation && !probation.isActive() ? term : startTerm;
+            writtenProbation = probation.isActive();
         }
-        if (handed < log.lastIndex()) {
-            out.entries(log.range(handed + 1, log.lastIndex()));
-            handed = log.lastIndex();
+        if (flushedIndex < log.lastIndex()) {
+            effects.entries(log.range(flushedIndex + 1, log.lastIndex()));
+            flushedIndex = log.lastIndex();
         }
-        if (delivered < commit) {
-            out.committed().addAll(log.range(delivered + 1, commit));
-            delivered = commit;
+        if (deliveredIndex < commitIndex) {
+            effects.committed().addAll(log.range(deliveredIndex + 1, commitIndex));
+            deliveredIndex = commitIndex;
         }
     }
 
-    void send(String to, Message message) {
-        out.messages().add(new Send(to, message));
+    void send(String to, RaftMessage message) {
+        effects.messages().add(new OutboundMessage(to, message));
     }
 
     void becomeFollower(long newTerm, @Nullable String newLeader) {
@@ -268,90 +270,91 @@ public final class RaftCore {
             term = newTerm;
             vote = null;
         }
-        boolean led = role == Role.LEADER;
+        boolean wasLeader = role == Role.LEADER;
         role = Role.FOLLOWER;
         leader = newLeader;
-        if (led) {
-            leading.stop();
+        if (wasLeader) {
+            leaderRole.stop();
             elections.resetTimer();
         }
     }
 
-    void append(Entry entry) {
+    void append(RaftEntry entry) {
         log.append(entry);
-        probation.appended(entry);
-        noteConfiguration(entry);
+        probation.onAppend(entry);
+        trackConfiguration(entry);
     }
 
-    /** Drops a conflicting suffix, and with it the configurations in it (section 4.1). */
+    /** Truncates a conflicting log suffix and reverts the configurations in it (section 4.1). */
     void truncateFrom(long index) {
-        if (index <= commit) {
-            throw new IllegalStateException("conflict at index " + index + ", at or below the commit index " + commit
-                    + ": this member's data belong to another history of the cluster");
+        if (index <= commitIndex) {
+            throw new IllegalStateException("conflict at index " + index + ", at or below the commit index "
+                    + commitIndex + ": this member's data belong to another history of the cluster");
         }
         log.truncateFrom(index);
         configurations.tailMap(index, true).clear();
-        persisted = Math.min(persisted, index - 1);
-        handed = Math.min(handed, index - 1);
+        persistedIndex = Math.min(persistedIndex, index - 1);
+        flushedIndex = Math.min(flushedIndex, index - 1);
     }
 
-    /** Notes the configuration in an entry. It counts from the moment it is in the log (section 4.1). */
-    private void noteConfiguration(Entry entry) {
-        if (entry.kind() == Entry.Kind.CONFIGURATION) {
-            configurations.put(entry.index(), Configuration.decode(entry.data()));
+    /** Records a configuration entry, which takes effect as soon as it is in the log (section 4.1). */
+    private void trackConfiguration(RaftEntry entry) {
+        if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+            configurations.put(entry.index(), VoterConfiguration.decode(entry.data()));
         }
     }
 
-    /** Makes an installed snapshot the state of this member. */
+    /** Replaces this member's state with a snapshot from the leader. */
     void restore(SnapshotMeta meta, byte[] data) {
-        boolean keepsLog = log.knows(meta.index()) && log.term(meta.index()) == meta.term();
+        boolean keepsLog = log.hasTerm(meta.index()) && log.term(meta.index()) == meta.term();
         if (keepsLog) {
-            // Section 5.1, figure 5.3: what follows the snapshot's last entry stays.
+            // Section 5.1, figure 5.3: retain the entries that follow the snapshot's last entry.
             log.compactTo(meta.index());
             configurations.headMap(meta.index(), true).clear();
-            persisted = Math.max(persisted, meta.index());
-            handed = Math.max(handed, meta.index());
+            persistedIndex = Math.max(persistedIndex, meta.index());
+            flushedIndex = Math.max(flushedIndex, meta.index());
         } else {
             log.reset(meta.index(), meta.term());
             configurations.clear();
-            persisted = meta.index();
-            handed = meta.index();
+            persistedIndex = meta.index();
+            flushedIndex = meta.index();
         }
         configurations.put(meta.index(), meta.configuration());
-        commit = meta.index();
-        delivered = meta.index();
+        commitIndex = meta.index();
+        deliveredIndex = meta.index();
         snapshot = meta;
         snapshotSize = data.length;
-        out.install(new Effects.Install(meta, data, keepsLog));
+        effects.install(new RaftEffects.SnapshotInstall(meta, data, keepsLog));
     }
 
-    private void snapshotTaken(RaftEvent.SnapshotTaken taken) {
+    private void onSnapshotTaken(RaftEvent.SnapshotTaken taken) {
         if (taken.meta().index() <= snapshot.index()) {
             return;
         }
         snapshot = taken.meta();
         snapshotSize = taken.size();
-        long dispensable = Math.min(Math.min(taken.keepAfter(), snapshot.index()), persisted);
+        long compactIndex = Math.min(Math.min(taken.retainAfter(), snapshot.index()), persistedIndex);
         if (role == Role.LEADER) {
-            long needed = Math.max(leading.replication.needed(), log.before(settings.maxUncommittedBytes()));
-            dispensable = Math.min(dispensable, needed);
+            long retainAfter = Math.max(
+                    leaderRole.replicator.retainAfterIndex(), log.indexRetaining(settings.maxUncommittedBytes()));
+            compactIndex = Math.min(compactIndex, retainAfter);
         }
-        log.compactTo(dispensable);
-        Long inForce = configurations.floorKey(snapshot.index());
-        if (inForce != null) {
-            configurations.headMap(inForce, false).clear();
+        log.compactTo(compactIndex);
+        Long activeIndex = configurations.floorKey(snapshot.index());
+        if (activeIndex != null) {
+            configurations.headMap(activeIndex, false).clear();
         }
     }
 
-    void refuse(RaftEvent.Propose propose, Refusal reason) {
-        out.refused().add(new Effects.Refused(propose, reason));
+    void rejectProposal(RaftEvent.Proposal proposal, RejectReason reason) {
+        effects.rejectedProposals().add(new RaftEffects.RejectedProposal(proposal, reason));
     }
 
-    void answer(Object token, @Nullable Refusal refusal, long index) {
-        out.answers().add(new Effects.Answer(token, refusal, index));
+    void completeQuery(Object token, @Nullable RejectReason rejectReason, long index) {
+        effects.queryResults().add(new RaftEffects.QueryResult(token, rejectReason, index));
     }
 
-    public Configuration configuration() {
+    public VoterConfiguration configuration() {
         return configurations.lastEntry().getValue();
     }
 
@@ -360,21 +363,22 @@ public final class RaftCore {
     }
 
     public boolean isVoter() {
-        return configuration().has(self);
+        return configuration().contains(self);
     }
 
     /**
-     * Returns whether this member may campaign. A voter that is being removed may until its removal is known to be
-     * committed (section 4.2.2). It may be the only one that has the entry, and then nobody else could be elected.
+     * Returns whether this member may campaign. A voter that is being removed may do so until it knows that its removal
+     * is committed (section 4.2.2): it may be the only member with that entry, in which case no other can be elected.
      */
     boolean mayCampaign() {
-        if (probation.isOn()) {
+        if (probation.isActive()) {
             return false;
         }
-        Long committed = configurations.floorKey(commit);
-        long from = committed == null ? configurations.firstKey() : committed;
-        for (Configuration configuration : configurations.tailMap(from, true).values()) {
-            if (configuration.has(self)) {
+        Long committedIndex = configurations.floorKey(commitIndex);
+        long from = committedIndex == null ? configurations.firstKey() : committedIndex;
+        for (VoterConfiguration configuration :
+                configurations.tailMap(from, true).values()) {
+            if (configuration.contains(self)) {
                 return true;
             }
         }
@@ -397,31 +401,31 @@ public final class RaftCore {
         return leader;
     }
 
-    public long commit() {
-        return commit;
+    public long commitIndex() {
+        return commitIndex;
     }
 
     public long lastIndex() {
         return log.lastIndex();
     }
 
-    /** The index before the first entry that is held; entries up to the last index follow. */
+    /** Returns the index before the first retained entry. */
     public long baseIndex() {
         return log.baseIndex();
     }
 
-    /** The entry's term; the index is at least {@link #baseIndex()} and at most {@link #lastIndex()}. */
+    /** Returns the term at an index from {@link #baseIndex()} to {@link #lastIndex()}, inclusive. */
     public long termAt(long index) {
         return log.term(index);
     }
 
-    /** The entry; the index is above {@link #baseIndex()} and at most {@link #lastIndex()}. */
-    public Entry entryAt(long index) {
+    /** Returns the entry at an index above {@link #baseIndex()} and at most {@link #lastIndex()}. */
+    public RaftEntry entryAt(long index) {
         return log.get(index);
     }
 
     /**
-     * The election timeout as it is now, in milliseconds: a majority that can talk has a leader within a few of these.
+     * Returns the current election timeout in milliseconds. A connected quorum elects a leader within a few timeouts.
      */
     public long electionMillis() {
         return elections.timeout();
@@ -431,8 +435,11 @@ public final class RaftCore {
         return snapshot;
     }
 
-    /** Whether this leader is sending a snapshot; a newer one can wait, since both would have to be kept. */
+    /**
+     * Returns whether this leader is sending a snapshot. Taking a new one can be deferred meanwhile, because both would
+     * have to stay on disk.
+     */
     public boolean isSendingSnapshot() {
-        return role == Role.LEADER && leading.replication.isSendingSnapshot();
+        return role == Role.LEADER && leaderRole.replicator.isSendingSnapshot();
     }
 }

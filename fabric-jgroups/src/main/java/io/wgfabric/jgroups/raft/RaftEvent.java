@@ -3,42 +3,42 @@ package io.wgfabric.jgroups.raft;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An event is something that happens to a member. An empty list of events is the passing of time. */
+/** An input to the Raft core. A step without events only advances the clock. */
 public sealed interface RaftEvent {
 
-    /** A message came in. */
-    record Received(String from, Message message) implements RaftEvent {}
+    /** A message was received from another member. */
+    record MessageReceived(String from, RaftMessage message) implements RaftEvent {}
 
     /**
-     * A command to append.
+     * A request to append a command to the log.
      *
-     * @param term the leader's term that the asker knows; in any other term the command is refused. So a command that
-     *     was not applied before the first entry of a later term never will be.
-     * @param from the member that waits for it; it is told of the commit at once
+     * @param term the leader's term as known to the proposer. The command is rejected in any other term, so if it is
+     *     not applied before the first entry of a later term, it never will be.
+     * @param from the proposing member, which is notified as soon as the entry commits
      */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
-    record Propose(long term, String from, long origin, long request, byte[] data) implements RaftEvent {}
+    record Proposal(long term, String from, long origin, long requestId, byte[] data) implements RaftEvent {}
 
-    /** Adds or removes one voter. */
-    record Change(String member, boolean add, Object token) implements RaftEvent {}
+    /** A request to add or remove one voter. */
+    record MembershipChange(String member, boolean add, Object token) implements RaftEvent {}
 
-    /** Asks for the index that a linearizable read must wait for (section 6.4). */
-    record Read(String from, Object token) implements RaftEvent {}
+    /** A request for the index that a linearizable read must wait for (section 6.4). */
+    record ReadIndexRequest(String from, Object token) implements RaftEvent {}
 
-    /** Hands leadership to a voter, or to the one that is best caught up. */
-    record Transfer(@Nullable String target) implements RaftEvent {}
+    /** A request to transfer leadership to the target, or to the most up-to-date voter if the target is null. */
+    record TransferLeadership(@Nullable String target) implements RaftEvent {}
 
-    /** The members that are connected now: a hint, never a quorum. */
-    record Connected(Set<String> members) implements RaftEvent {}
+    /** The set of connected members has changed. It is only a hint and is never used for a quorum. */
+    record ConnectivityChanged(Set<String> members) implements RaftEvent {}
 
-    /** Everything of the log up to this index is on disk. */
-    record Persisted(long index) implements RaftEvent {}
+    /** The log has been persisted up to this index. */
+    record LogPersisted(long index) implements RaftEvent {}
 
     /**
-     * A snapshot is on disk and may be sent from now on.
+     * A snapshot has been persisted and can be sent to followers.
      *
-     * @param size the size of the snapshot, in bytes
-     * @param keepAfter entries after this index stay in the log, for followers that lag a little
+     * @param size the snapshot size in bytes
+     * @param retainAfter entries after this index stay in the log for slightly lagging followers
      */
-    record SnapshotTaken(SnapshotMeta meta, long size, long keepAfter) implements RaftEvent {}
+    record SnapshotTaken(SnapshotMeta meta, long size, long retainAfter) implements RaftEvent {}
 }

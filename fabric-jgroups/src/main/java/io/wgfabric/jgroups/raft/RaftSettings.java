@@ -1,19 +1,19 @@
 package io.wgfabric.jgroups.raft;
 
 /**
- * Times and limits of the core.
+ * Timeouts and limits of the Raft core.
  *
- * @param electionMillis the shortest election timeout: a follower campaigns when it has not heard of a leader for one
- *     to two timeouts, and refuses votes for one after it heard of one (dissertation section 4.2.3)
- * @param electionDoublings how many times the shortest timeout may double where lines or machines need more; 0 for a
- *     fixed one
- * @param heartbeatMillis the pause between two heartbeats of a leader
- * @param maxMessageEntries entries in one message
- * @param maxMessageBytes bytes of entries in one message, except that a single larger entry goes alone
- * @param maxInflight messages to one follower that are not answered yet
- * @param maxUncommittedBytes bytes of entries that are not committed; more is refused as busy. A leader also keeps up
- *     to this many for followers that get a snapshot
- * @param maxSnapshotBytes the largest snapshot that is accepted from a leader
+ * @param electionMillis the minimum election timeout. A follower campaigns after one to two timeouts without leader
+ *     contact, and ignores candidates for one timeout after each contact (dissertation section 4.2.3).
+ * @param electionDoublings how many times the election timeout may double on slow networks or hosts; 0 for a fixed
+ *     timeout
+ * @param heartbeatMillis the leader's heartbeat interval
+ * @param maxMessageEntries the maximum number of entries per message
+ * @param maxMessageBytes the maximum total entry size per message; a single larger entry is sent alone
+ * @param maxInflight the maximum number of unacknowledged messages per follower
+ * @param maxUncommittedBytes the maximum total size of uncommitted entries; further proposals are rejected as busy. A
+ *     leader also retains up to this much log for followers that are receiving a snapshot.
+ * @param maxSnapshotBytes the maximum size of a snapshot accepted from a leader
  */
 public record RaftSettings(
         long electionMillis,
@@ -25,11 +25,11 @@ public record RaftSettings(
         long maxUncommittedBytes,
         long maxSnapshotBytes) {
 
-    /** The fewest heartbeats in one election timeout. */
-    private static final int HEARTBEATS = 3;
+    /** The minimum number of heartbeat intervals in an election timeout. */
+    private static final int MIN_HEARTBEATS_PER_TIMEOUT = 3;
 
     public RaftSettings {
-        if (heartbeatMillis < 1 || electionMillis < HEARTBEATS * heartbeatMillis) {
+        if (heartbeatMillis < 1 || electionMillis < MIN_HEARTBEATS_PER_TIMEOUT * heartbeatMillis) {
             throw new IllegalArgumentException("the election timeout must be at least three heartbeats");
         }
         if (electionDoublings < 0 || electionDoublings > 10) {
@@ -38,19 +38,19 @@ public record RaftSettings(
     }
 
     /**
-     * An election timeout of 300 ms, and up to 2.4 s where lines or machines need it; heartbeats every 60 ms, at rest
-     * every 100; 512 KiB a message.
+     * Returns the default settings: an election timeout that adapts between 300 ms and 2.4 s, heartbeats every 60 ms
+     * (100 ms when idle), and 512 KiB per message.
      */
-    public static RaftSettings standard() {
+    public static RaftSettings defaults() {
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /** Returns the pause between two heartbeats while nothing is decided: as long as it may be, unless the timing is fixed. */
-    long restingHeartbeatMillis() {
-        return electionDoublings == 0 ? heartbeatMillis : electionMillis / HEARTBEATS;
+    /** Returns the heartbeat interval of an idle leader, which is the maximum allowed unless the timing is fixed. */
+    long idleHeartbeatMillis() {
+        return electionDoublings == 0 ? heartbeatMillis : electionMillis / MIN_HEARTBEATS_PER_TIMEOUT;
     }
 
-    /** Returns settings with these limits and a timing that stays fixed. */
+    /** Returns a copy with a fixed election timeout and heartbeat interval, in milliseconds. */
     public RaftSettings withFixedTiming(long election, long heartbeat) {
         return new RaftSettings(
                 election,

@@ -1,6 +1,7 @@
 /**
- * The consensus core: Raft as in D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), called "dissertation" in
- * the comments. Pure: events and the time go in, effects come out; no thread, clock, I/O or random of its own.
+ * The Raft consensus core, following D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), cited as
+ * "dissertation" in comments. The core is pure: it takes events and the current time and returns effects, and has no
+ * threads, clock, I/O or randomness of its own.
  */
 @NullMarked
 package io.wgfabric.jgroups.raft;

@@ -1,10 +1,10 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class Applier implements Runnable {
     private volatile long applied;
     private volatile boolean stopped;
     private long appliedTerm;
-    private Configuration configuration = Configuration.NONE;
+    private VoterConfiguration configuration = VoterConfiguration.NONE;
     private long entriesSince;
     private long bytesSince;
     private boolean writing;
@@ -125,8 +125,8 @@ public final class Applier implements Runnable {
         tasks.add(() -> {});
     }
 
-    public void submit(List<Entry> committed) {
-        long bytes = committed.stream().mapToLong(Entry::weight).sum();
+    public void submit(List<RaftEntry> committed) {
+        long bytes = committed.stream().mapToLong(RaftEntry::sizeBytes).sum();
         waitingBytes.addAndGet(bytes);
         tasks.add(() -> {
             apply(committed);
@@ -154,8 +154,8 @@ public final class Applier implements Runnable {
     }
 
     /** Applies entries; on the applying thread, or before it runs. */
-    public void apply(List<Entry> committed) {
-        for (Entry entry : committed) {
+    public void apply(List<RaftEntry> committed) {
+        for (RaftEntry entry : committed) {
             if (stopped) {
                 return;
             }
@@ -174,7 +174,7 @@ public final class Applier implements Runnable {
         }
     }
 
-    private void apply(Entry entry) {
+    private void apply(RaftEntry entry) {
         if (entry.index() != applied + 1) {
             throw new IllegalStateException("entry " + entry.index() + " is to be applied after " + applied);
         }
@@ -182,16 +182,16 @@ public final class Applier implements Runnable {
             appliedTerm = entry.term();
             requests.termPassed(appliedTerm);
         }
-        if (entry.kind() == Entry.Kind.COMMAND) {
+        if (entry.kind() == RaftEntry.Kind.COMMAND) {
             byte[] answer = replica.apply(entry.index(), entry.data());
             applied = entry.index();
             requests.applied(entry, Objects.requireNonNull(answer, "a replica must answer every command"));
-        } else if (entry.kind() == Entry.Kind.CONFIGURATION) {
-            configuration = Configuration.decode(entry.data());
+        } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+            configuration = VoterConfiguration.decode(entry.data());
         }
         applied = entry.index();
         entriesSince++;
-        bytesSince += entry.weight();
+        bytesSince += entry.sizeBytes();
     }
 
     private void install(SnapshotMeta meta, byte[] state) {

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -18,7 +18,7 @@ public final class EffectRunner {
     /** The receivers of the effects, besides the disk. */
     public interface Surroundings {
         /** Sends a message, which may be lost. */
-        void send(String to, Message message);
+        void send(String to, RaftMessage message);
 
         /** Replaces the applied state by a snapshot. */
         void install(SnapshotMeta meta, byte[] state);
@@ -30,11 +30,11 @@ public final class EffectRunner {
         void stepped();
 
         /** Takes committed entries, which are to be applied in order. */
-        void committed(List<Entry> entries);
+        void committed(List<RaftEntry> entries);
 
-        void refused(Effects.Refused refused);
+        void refused(RaftEffects.RejectedProposal refused);
 
-        void answered(Effects.Answer answer);
+        void answered(RaftEffects.QueryResult answer);
     }
 
     private final WriteAheadLog wal;
@@ -49,50 +49,50 @@ public final class EffectRunner {
     }
 
     /**
-     * Carries out all effects of a step, in the order of {@link Effects}.
+     * Carries out all effects of a step, in the order of {@link RaftEffects}.
      *
      * @param commit the core's commit index
      * @return the last index that was written, of which the core must be told, or 0
      */
-    public long carryOut(Effects effects, long commit) throws IOException {
-        Effects.Install install = effects.install();
+    public long carryOut(RaftEffects effects, long commit) throws IOException {
+        RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {
             wal.install(install.meta(), install.data());
             surroundings.install(install.meta(), install.data());
         }
-        Effects.HardState state = effects.hardState();
+        RaftEffects.HardState state = effects.hardState();
         if (state != null) {
             wal.vote(state);
         }
-        for (Effects.Send send : effects.early()) {
+        for (RaftEffects.OutboundMessage send : effects.earlyMessages()) {
             surroundings.send(send.to(), send.message());
         }
-        List<Entry> entries = effects.entries();
+        List<RaftEntry> entries = effects.entries();
         if (!entries.isEmpty()) {
             wal.append(entries, commit);
         }
-        for (Effects.Send send : effects.messages()) {
+        for (RaftEffects.OutboundMessage send : effects.messages()) {
             surroundings.send(send.to(), send.message());
         }
-        wal.snapshots().keep(effects.kept());
-        for (Effects.Chunk chunk : effects.chunks()) {
+        wal.snapshots().keep(effects.pinnedSnapshot());
+        for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
         surroundings.stepped();
         if (!effects.committed().isEmpty()) {
             surroundings.committed(effects.committed());
         }
-        effects.refused().forEach(surroundings::refused);
-        effects.answers().forEach(surroundings::answered);
+        effects.rejectedProposals().forEach(surroundings::refused);
+        effects.queryResults().forEach(surroundings::answered);
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).index();
     }
 
-    private void send(Effects.Chunk chunk) throws IOException {
+    private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
         byte[] piece = wal.snapshots().piece(chunk.meta(), chunk.offset(), chunkBytes);
         SnapshotFiles.Stored stored = wal.snapshots().find(chunk.meta());
         if (piece != null && stored != null) {
             // otherwise a newer one is on disk, and the core will hear of it in a moment
-            Message message = new Message.SnapshotRequest(
+            RaftMessage message = new RaftMessage.SnapshotRequest(
                     chunk.term(), chunk.round(), chunk.meta(), chunk.size(), stored.checksum(), chunk.offset(), piece);
             surroundings.send(chunk.to(), message);
         }

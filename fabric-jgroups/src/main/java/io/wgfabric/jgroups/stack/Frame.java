@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.Effects.Refusal;
-import io.wgfabric.jgroups.raft.Message;
-import io.wgfabric.jgroups.raft.MessageCodec;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftMessage;
+import io.wgfabric.jgroups.raft.RaftMessageCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Frame {
 
     /** A message of the consensus core. */
-    record Consensus(Message message) implements Frame {}
+    record Consensus(RaftMessage message) implements Frame {}
 
     /** A command for the leader of a term. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
@@ -28,7 +28,7 @@ public sealed interface Frame {
     record Ask(long request, Question.Kind kind, String member) implements Frame {}
 
     /** Answers an {@link Ask}: the index to wait for, or the reason of the refusal. */
-    record Told(long request, @Nullable Refusal refusal, long index) implements Frame {}
+    record Told(long request, @Nullable RejectReason refusal, long index) implements Frame {}
 
     /** Bytes of the application; may be lost. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
@@ -38,7 +38,7 @@ public sealed interface Frame {
 
     static byte[] encode(Frame frame) {
         if (frame instanceof Consensus f) {
-            return bytes(1, MessageCodec.encode(f.message()));
+            return bytes(1, RaftMessageCodec.encode(f.message()));
         } else if (frame instanceof Forward f) {
             return bytes(2, f.command(), f.term(), f.origin(), f.request());
         } else if (frame instanceof Refused f) {
@@ -50,7 +50,7 @@ public sealed interface Frame {
                     f.request(),
                     f.kind().code());
         } else if (frame instanceof Told f) {
-            Refusal refusal = f.refusal();
+            RejectReason refusal = f.refusal();
             return bytes(5, new byte[0], f.request(), refusal == null ? 0 : refusal.code(), f.index());
         } else if (frame instanceof Datagram f) {
             return bytes(6, f.bytes());
@@ -81,7 +81,7 @@ public sealed interface Frame {
         }
         int type = in.get();
         return switch (type) {
-            case 1 -> new Consensus(MessageCodec.decode(in));
+            case 1 -> new Consensus(RaftMessageCodec.decode(in));
             case 2 -> new Forward(in.getLong(), in.getLong(), in.getLong(), rest(in));
             case 3 -> new Refused(in.getLong(), in.getLong());
             case 4 -> new Ask(in.getLong(), kind(in.getLong()), new String(rest(in), StandardCharsets.UTF_8));
@@ -106,8 +106,8 @@ public sealed interface Frame {
         throw new IllegalArgumentException("unknown kind of question " + code);
     }
 
-    private static @Nullable Refusal refusal(long code) {
-        for (Refusal refusal : Refusal.values()) {
+    private static @Nullable RejectReason refusal(long code) {
+        for (RejectReason refusal : RejectReason.values()) {
             if (refusal.code() == code) {
                 return refusal;
             }

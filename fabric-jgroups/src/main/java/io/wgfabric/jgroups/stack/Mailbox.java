@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.raft.Message;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -38,7 +38,7 @@ public final class Mailbox {
 
     /** Adds an event. Returns false when the queue is full; the event is dropped then. */
     public boolean offer(RaftEvent event) {
-        boolean command = event instanceof RaftEvent.Propose;
+        boolean command = event instanceof RaftEvent.Proposal;
         if ((command || carriesEntries(event)) && behind.getAsBoolean()) {
             return false;
         }
@@ -46,8 +46,8 @@ public final class Mailbox {
     }
 
     private static boolean carriesEntries(RaftEvent event) {
-        return event instanceof RaftEvent.Received received
-                && received.message() instanceof Message.AppendRequest request
+        return event instanceof RaftEvent.MessageReceived received
+                && received.message() instanceof RaftMessage.AppendRequest request
                 && !request.entries().isEmpty();
     }
 

@@ -10,10 +10,10 @@ import io.wgfabric.jgroups.net.ConnectionManager;
 import io.wgfabric.jgroups.net.FrameType;
 import io.wgfabric.jgroups.net.PeerAuthorizer;
 import io.wgfabric.jgroups.net.TransportConfig;
-import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftSettings;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -132,9 +132,9 @@ public final class Member implements ConnectionManager.Listener {
                         : raftLoop.published().electionMillis());
     }
 
-    private Configuration configuration() {
+    private VoterConfiguration configuration() {
         RaftLoop raftLoop = loop;
-        return raftLoop == null ? Configuration.NONE : raftLoop.published().configuration();
+        return raftLoop == null ? VoterConfiguration.NONE : raftLoop.published().configuration();
     }
 
     /** The channel that {@link #start} connects; made at the first call, and only this member connects or closes it. */
@@ -227,8 +227,8 @@ public final class Member implements ConnectionManager.Listener {
      * Gives the founding a random number if this member is the only voter: then it is the founder, or a restored
      * cluster begins with it.
      */
-    private void number(WriteAheadLog disk, Configuration voters) throws IOException {
-        if (disk.founding() == 0 && voters.equals(Configuration.of(List.of(self)))) {
+    private void number(WriteAheadLog disk, VoterConfiguration voters) throws IOException {
+        if (disk.founding() == 0 && voters.equals(VoterConfiguration.of(List.of(self)))) {
             long number = new SecureRandom().nextLong() | 1;
             disk.belongsTo(number);
             connections.setBootstrapId(number);
@@ -278,7 +278,7 @@ public final class Member implements ConnectionManager.Listener {
         if (asks ? !gate.maySendRequests(from) : !gate.mayReplicate(from)) {
             gate.recordRejection(from, "it is no manager that the state knows");
         } else if (frame instanceof Frame.Consensus consensus) {
-            mailbox.offer(new RaftEvent.Received(from, consensus.message()));
+            mailbox.offer(new RaftEvent.MessageReceived(from, consensus.message()));
         } else if (frame instanceof Frame.Datagram datagram) {
             BiConsumer<String, byte[]> listener = datagrams;
             if (listener != null) {
@@ -327,7 +327,7 @@ public final class Member implements ConnectionManager.Listener {
     private void tellConnected() {
         if (untold) {
             untold = false;
-            untold |= !mailbox.offer(new RaftEvent.Connected(connections.connected()));
+            untold |= !mailbox.offer(new RaftEvent.ConnectivityChanged(connections.connected()));
         }
     }
 
@@ -517,7 +517,7 @@ public final class Member implements ConnectionManager.Listener {
                 && raftLoop.published().configuration().voters().size() > 1
                 && System.nanoTime() < end) {
             if (!asked) {
-                asked = mailbox.offer(new RaftEvent.Transfer(null));
+                asked = mailbox.offer(new RaftEvent.TransferLeadership(null));
             }
             LockSupport.parkNanos(2_000_000);
         }

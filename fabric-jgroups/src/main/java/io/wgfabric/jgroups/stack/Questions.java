@@ -2,8 +2,8 @@ package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Effects.Refusal;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import java.time.Duration;
 import java.util.Map;
@@ -89,22 +89,22 @@ final class Questions {
     boolean asked(String from, Frame.Ask ask) {
         Asker token = new Asker(from, ask.request());
         RaftEvent event = switch (ask.kind()) {
-            case READ -> new RaftEvent.Read(from, token);
-            case ADD_VOTER -> new RaftEvent.Change(ask.member(), true, token);
-            case REMOVE_VOTER -> new RaftEvent.Change(ask.member(), false, token);
+            case READ -> new RaftEvent.ReadIndexRequest(from, token);
+            case ADD_VOTER -> new RaftEvent.MembershipChange(ask.member(), true, token);
+            case REMOVE_VOTER -> new RaftEvent.MembershipChange(ask.member(), false, token);
         };
         return mailbox.offer(event);
     }
 
     /** Passes on an answer of this member's core. */
-    void answered(Effects.Answer answer) {
+    void answered(RaftEffects.QueryResult answer) {
         if (!(answer.token() instanceof Asker asker)) {
             return;
         }
-        if (answer.refusal() == Refusal.IS_LEADER) {
-            mailbox.offer(new RaftEvent.Transfer(null)); // hand over; the new leader removes this member
+        if (answer.rejectReason() == RejectReason.IS_LEADER) {
+            mailbox.offer(new RaftEvent.TransferLeadership(null)); // hand over; the new leader removes this member
         }
-        Frame.Told told = new Frame.Told(asker.request(), answer.refusal(), answer.index());
+        Frame.Told told = new Frame.Told(asker.request(), answer.rejectReason(), answer.index());
         if (asker.member().equals(self)) {
             told(told);
         } else {
@@ -118,11 +118,11 @@ final class Questions {
         if (question == null) {
             return;
         }
-        Refusal refusal = told.refusal();
+        RejectReason refusal = told.refusal();
         if (refusal == null) {
             question.index = told.index();
             settle(question);
-        } else if (refusal == Refusal.LAST_VOTER) {
+        } else if (refusal == RejectReason.LAST_VOTER) {
             fail(question, new LogException(Outcome.NOT_APPLIED, "the last voter cannot be removed"));
         } else {
             question.lastRefusal = refusal.name();

@@ -1,13 +1,13 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Message;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,14 +34,14 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
             long commit,
             long baseIndex,
             long lastIndex,
-            Configuration configuration,
+            VoterConfiguration configuration,
             long electionMillis) {
 
         LogStatus.Role roleOf(String self) {
             return switch (role) {
                 case LEADER -> LogStatus.Role.LEADER;
                 case PRE_CANDIDATE, CANDIDATE -> LogStatus.Role.CANDIDATE;
-                case FOLLOWER -> configuration.has(self) ? LogStatus.Role.FOLLOWER : LogStatus.Role.LEARNER;
+                case FOLLOWER -> configuration.contains(self) ? LogStatus.Role.FOLLOWER : LogStatus.Role.LEARNER;
             };
         }
 
@@ -108,7 +108,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
             List<RaftEvent> batch = new ArrayList<>();
             while (!stopped) {
                 batch.clear();
-                mailbox.take(batch, core.restMillis());
+                mailbox.take(batch, core.millisUntilNextStep());
                 if (!stopped) {
                     step(batch);
                 }
@@ -123,7 +123,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     private void step(List<RaftEvent> batch) throws IOException {
         long written = carryOut(core.step(now(), batch));
         while (written > 0) {
-            written = carryOut(core.step(now(), List.of(new RaftEvent.Persisted(written))));
+            written = carryOut(core.step(now(), List.of(new RaftEvent.LogPersisted(written))));
         }
         for (RaftEvent event : batch) {
             if (event instanceof RaftEvent.SnapshotTaken) {
@@ -134,12 +134,12 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
 
     /** Replays the entries that are known to be committed; called before the thread runs. */
     void replay() throws IOException {
-        Effects effects = core.step(now(), List.of());
+        RaftEffects effects = core.step(now(), List.of());
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
         long written = carryOut(effects);
         if (written > 0) {
-            mailbox.offer(new RaftEvent.Persisted(written));
+            mailbox.offer(new RaftEvent.LogPersisted(written));
         }
     }
 
@@ -147,12 +147,12 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    private long carryOut(Effects effects) throws IOException {
-        return runner.carryOut(effects, core.commit());
+    private long carryOut(RaftEffects effects) throws IOException {
+        return runner.carryOut(effects, core.commitIndex());
     }
 
     @Override
-    public void send(String to, Message message) {
+    public void send(String to, RaftMessage message) {
         network.send(to, new Frame.Consensus(message));
     }
 
@@ -162,17 +162,17 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     }
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void committed(List<RaftEntry> entries) {
         applier.submit(entries);
     }
 
     @Override
-    public void refused(Effects.Refused refused) {
+    public void refused(RaftEffects.RejectedProposal refused) {
         requests.refused(refused);
     }
 
     @Override
-    public void answered(Effects.Answer answer) {
+    public void answered(RaftEffects.QueryResult answer) {
         requests.answered(answer);
     }
 
@@ -181,7 +181,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
                 core.role(),
                 core.leader(),
                 core.term(),
-                core.commit(),
+                core.commitIndex(),
                 core.baseIndex(),
                 core.lastIndex(),
                 core.configuration(),

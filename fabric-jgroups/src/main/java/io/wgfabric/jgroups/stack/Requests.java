@@ -2,8 +2,8 @@ package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import java.time.Duration;
@@ -163,7 +163,7 @@ public final class Requests {
             one.attempt = one.attempt == 0 ? request << ATTEMPT_BITS : one.attempt + 1;
             one.sentNanos = nanoClock.getAsLong();
             if (leader.equals(self)) {
-                sent = mailbox.offer(new RaftEvent.Propose(now.term(), self, origin, one.attempt, one.command));
+                sent = mailbox.offer(new RaftEvent.Proposal(now.term(), self, origin, one.attempt, one.command));
             } else {
                 sent = network.send(leader, new Frame.Forward(now.term(), origin, one.attempt, one.command));
             }
@@ -229,26 +229,26 @@ public final class Requests {
         if (verdict == SeenCommands.Verdict.DROP) {
             return;
         }
-        RaftEvent.Propose propose =
-                new RaftEvent.Propose(forward.term(), from, forward.origin(), forward.request(), forward.command());
+        RaftEvent.Proposal propose =
+                new RaftEvent.Proposal(forward.term(), from, forward.origin(), forward.request(), forward.command());
         if (verdict == SeenCommands.Verdict.REFUSE_AGAIN || !mailbox.offer(propose)) {
             refuse(propose);
         }
     }
 
     /** Handles the refusal of a command by the core. */
-    public void refused(Effects.Refused refused) {
-        RaftEvent.Propose propose = refused.propose();
+    public void refused(RaftEffects.RejectedProposal refused) {
+        RaftEvent.Proposal propose = refused.proposal();
         if (propose.from().equals(self)) {
-            refused(propose.term(), propose.request());
+            refused(propose.term(), propose.requestId());
         } else {
             refuse(propose);
         }
     }
 
-    private void refuse(RaftEvent.Propose propose) {
-        arrivals.refused(propose.origin(), propose.request());
-        network.send(propose.from(), new Frame.Refused(propose.term(), propose.request()));
+    private void refuse(RaftEvent.Proposal propose) {
+        arrivals.refused(propose.origin(), propose.requestId());
+        network.send(propose.from(), new Frame.Refused(propose.term(), propose.requestId()));
     }
 
     private void refused(long term, long attempt) {
@@ -263,7 +263,7 @@ public final class Requests {
     }
 
     /** Passes on the core's answer to a question. */
-    public void answered(Effects.Answer answer) {
+    public void answered(RaftEffects.QueryResult answer) {
         questions.answered(answer);
     }
 
@@ -283,9 +283,9 @@ public final class Requests {
     }
 
     /** Called by the applying thread after an entry was applied. */
-    void applied(Entry entry, byte[] answer) {
+    void applied(RaftEntry entry, byte[] answer) {
         if (entry.origin() == origin) {
-            Pending one = take(number(entry.request()));
+            Pending one = take(number(entry.requestId()));
             if (one != null) {
                 answers.execute(() -> one.answer.complete(answer));
             }

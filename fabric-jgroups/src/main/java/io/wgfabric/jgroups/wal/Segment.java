@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -39,7 +39,7 @@ final class Segment {
     /** Receives the records of a frame in order. */
     interface Reader {
         /** Takes an entry, which replaces what is at its index or after it. */
-        void entry(Entry entry);
+        void entry(RaftEntry entry);
 
         void commit(long index);
 
@@ -68,17 +68,17 @@ final class Segment {
     }
 
     /** A frame of entries and, if it is positive, a commit index. */
-    static ByteBuffer entryFrame(List<Entry> entries, long commit) {
+    static ByteBuffer entryFrame(List<RaftEntry> entries, long commit) {
         long size = HEAD + 9L + 1;
-        for (Entry entry : entries) {
+        for (RaftEntry entry : entries) {
             size += ENTRY_HEAD + entry.data().length;
         }
         ByteBuffer frame = ByteBuffer.allocate(Math.toIntExact(size));
         frame.position(HEAD);
-        for (Entry entry : entries) {
+        for (RaftEntry entry : entries) {
             frame.put(ENTRY).putLong(entry.index()).putLong(entry.term());
             frame.put((byte) entry.kind().code());
-            frame.putLong(entry.origin()).putLong(entry.request());
+            frame.putLong(entry.origin()).putLong(entry.requestId());
             frame.putInt(entry.data().length).put(entry.data());
         }
         if (commit > 0) {
@@ -185,14 +185,14 @@ final class Segment {
         }
     }
 
-    private static Entry entry(ByteBuffer in) {
+    private static RaftEntry entry(ByteBuffer in) {
         long index = in.getLong();
         long term = in.getLong();
-        Entry.Kind kind = Entry.Kind.of(in.get());
+        RaftEntry.Kind kind = RaftEntry.Kind.of(in.get());
         long origin = in.getLong();
         long request = in.getLong();
         byte[] data = new byte[in.getInt()];
         in.get(data);
-        return new Entry(index, term, kind, origin, request, data);
+        return new RaftEntry(index, term, kind, origin, request, data);
     }
 }

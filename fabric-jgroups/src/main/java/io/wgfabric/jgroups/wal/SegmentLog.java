@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.wal;
 
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ final class SegmentLog implements Closeable {
     private final Disk disk;
     private final long segmentBytes;
     private final List<Piece> pieces = new ArrayList<>();
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<RaftEntry> entries = new ArrayList<>();
     private long baseIndex;
     private long baseTerm;
     private long commit;
@@ -120,7 +120,7 @@ final class SegmentLog implements Closeable {
         }
 
         @Override
-        public void entry(Entry entry) {
+        public void entry(RaftEntry entry) {
             if (entry.index() <= baseIndex || entry.index() > lastIndex() + 1) {
                 problem = "entry " + entry.index() + " does not follow " + lastIndex();
             } else {
@@ -189,7 +189,7 @@ final class SegmentLog implements Closeable {
         return commit;
     }
 
-    List<Entry> entries() {
+    List<RaftEntry> entries() {
         return entries;
     }
 
@@ -203,7 +203,7 @@ final class SegmentLog implements Closeable {
         return index == baseIndex ? baseTerm : get(index).term();
     }
 
-    Entry get(long index) {
+    RaftEntry get(long index) {
         return entries.get((int) (index - baseIndex - 1));
     }
 
@@ -212,7 +212,7 @@ final class SegmentLog implements Closeable {
      *
      * @param commitIndex remembered as a hint for the next start
      */
-    void append(List<Entry> batch, long commitIndex) throws IOException {
+    void append(List<RaftEntry> batch, long commitIndex) throws IOException {
         if (batch.isEmpty()) {
             return;
         }

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.wal;
 
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -187,7 +187,7 @@ public final class SnapshotFiles {
         if (fileSize != end + 4 + size) {
             throw new DamagedException(path(file) + ": the snapshot has not the size that it should have");
         }
-        SnapshotMeta meta = new SnapshotMeta(index, term, Configuration.decode(configuration));
+        SnapshotMeta meta = new SnapshotMeta(index, term, VoterConfiguration.decode(configuration));
         return new Stored(file, meta, end + 4L, size, checksum);
     }
 }

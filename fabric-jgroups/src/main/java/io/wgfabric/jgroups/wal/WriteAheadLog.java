@@ -1,11 +1,11 @@
 package io.wgfabric.jgroups.wal;
 
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -104,11 +104,11 @@ public final class WriteAheadLog implements Closeable {
     }
 
     /** Returns the data that the core starts with. */
-    public Restored restored() {
+    public PersistentState restored() {
         SnapshotFiles.Stored stored = snapshots.newest();
         // Only a bootstrap that was cut off leaves an entry with a term that was not written yet.
         long lastTerm = log.termAt(log.lastIndex());
-        return new Restored(
+        return new PersistentState(
                 Math.max(votes.term(), lastTerm),
                 votes.term() >= lastTerm ? votes.vote() : null,
                 votes.probation() && (votes.term() >= lastTerm || stored != null),
@@ -149,7 +149,7 @@ public final class WriteAheadLog implements Closeable {
         if (!isNew()) {
             throw new IllegalStateException(disk + " has data already");
         }
-        log.append(List.of(Entry.configuration(1, 1, Configuration.of(List.of(self)))), 1);
+        log.append(List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(List.of(self)))), 1);
         votes.write(1, null);
     }
 
@@ -158,12 +158,12 @@ public final class WriteAheadLog implements Closeable {
      * nothing.
      */
     public void recover(String self) throws IOException {
-        Configuration alone = Configuration.of(List.of(self));
+        VoterConfiguration alone = VoterConfiguration.of(List.of(self));
         if (alone.equals(configuration())) {
             return;
         }
         long term = Math.max(votes.term(), log.termAt(log.lastIndex())) + 1;
-        log.append(List.of(Entry.configuration(log.lastIndex() + 1, term, alone)), log.commit());
+        log.append(List.of(RaftEntry.configuration(log.lastIndex() + 1, term, alone)), log.commit());
         votes.write(term, null);
     }
 
@@ -173,14 +173,14 @@ public final class WriteAheadLog implements Closeable {
             throw new IllegalStateException(disk + " has data already");
         }
         votes.write(1, null);
-        install(new SnapshotMeta(1, 1, Configuration.of(List.of(self))), state);
+        install(new SnapshotMeta(1, 1, VoterConfiguration.of(List.of(self))), state);
     }
 
-    public void vote(Effects.HardState state) throws IOException {
+    public void vote(RaftEffects.HardState state) throws IOException {
         votes.write(state.term(), state.vote(), state.probation());
     }
 
-    public void append(List<Entry> entries, long commit) throws IOException {
+    public void append(List<RaftEntry> entries, long commit) throws IOException {
         long began = System.nanoTime();
         log.append(entries, commit);
         meter.entriesWritten(entries.size(), System.nanoTime() - began);
@@ -220,20 +220,20 @@ public final class WriteAheadLog implements Closeable {
     }
 
     /** The newest configuration, known to be committed or not. */
-    public Configuration configuration() {
-        Configuration newest = configurationAt(log.lastIndex());
-        return newest == null ? Configuration.NONE : newest;
+    public VoterConfiguration configuration() {
+        VoterConfiguration newest = configurationAt(log.lastIndex());
+        return newest == null ? VoterConfiguration.NONE : newest;
     }
 
-    @Nullable Configuration configurationAt(long index) {
-        Configuration found = null;
+    @Nullable VoterConfiguration configurationAt(long index) {
+        VoterConfiguration found = null;
         SnapshotFiles.Stored stored = snapshots.newest();
         if (stored != null) {
             found = stored.meta().configuration();
         }
-        for (Entry entry : log.entries()) {
-            if (entry.index() <= index && entry.kind() == Entry.Kind.CONFIGURATION) {
-                found = Configuration.decode(entry.data());
+        for (RaftEntry entry : log.entries()) {
+            if (entry.index() <= index && entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+                found = VoterConfiguration.decode(entry.data());
             }
         }
         return found;

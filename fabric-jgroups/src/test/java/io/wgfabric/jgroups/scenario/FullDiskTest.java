@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,26 +20,26 @@ import org.junit.jupiter.api.io.TempDir;
 /** A log and its snapshots share a disk, and the log needs it more. */
 @Tag("host")
 class FullDiskTest {
-    private static final SnapshotMeta FIRST = new SnapshotMeta(1, 1, Configuration.of(List.of("a")));
+    private static final SnapshotMeta FIRST = new SnapshotMeta(1, 1, VoterConfiguration.of(List.of("a")));
 
     @Test
     void snapshotLeavesTheLogItsRoom(@TempDir Path directory) throws IOException {
         try (SmallDisk disk = SmallDisk.mount(directory);
                 WriteAheadLog wal = WriteAheadLog.open(directory, "a")) {
-            wal.append(List.of(Entry.noop(1, 1)), 0);
+            wal.append(List.of(RaftEntry.noop(1, 1)), 0);
             byte[] large = new byte[300 << 10];
             IOException refused =
                     assertThrows(IOException.class, () -> wal.snapshots().write(FIRST, large));
             assertTrue(String.valueOf(refused.getMessage()).contains("more than half"), refused.getMessage());
             assertNull(wal.snapshots().newest());
-            wal.append(List.of(Entry.noop(2, 1)), 0);
+            wal.append(List.of(RaftEntry.noop(2, 1)), 0);
 
             disk.fill();
             assertThrows(IOException.class, () -> wal.snapshots().write(FIRST, new byte[5000]));
             disk.free();
             wal.snapshots().write(FIRST, new byte[5000]);
             assertNotNull(wal.snapshots().newest());
-            wal.append(List.of(Entry.noop(3, 1)), 0);
+            wal.append(List.of(RaftEntry.noop(3, 1)), 0);
             assertEquals(3, wal.restored().entries().size());
         }
     }

@@ -1,15 +1,15 @@
 package io.wgfabric.jgroups.scenario;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.PersistentState;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftCore.Role;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.RaftSettings;
-import io.wgfabric.jgroups.raft.Restored;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.scenario.Post.Kind;
 import io.wgfabric.jgroups.scenario.Post.Parcel;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
@@ -37,9 +37,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Our core on our write-ahead log. Effects are carried out in the order that {@link Effects} demands. */
+/** Our core on our write-ahead log. Effects are carried out in the order that {@link RaftEffects} demands. */
 final class OurMember implements Member {
-    private static final RaftSettings SETTINGS = RaftSettings.standard().withFixedTiming(300, 60);
+    private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
     private static final long TICK = 10;
     private static final int CHUNK_BYTES = 1 << 16;
     private static final Set<Role> CANDIDATES = Set.of(Role.PRE_CANDIDATE, Role.CANDIDATE);
@@ -67,7 +67,7 @@ final class OurMember implements Member {
     private long requests;
     private long applied;
     private long appliedTerm;
-    private Configuration configuration = Configuration.NONE;
+    private VoterConfiguration configuration = VoterConfiguration.NONE;
     private long campaigns;
     private boolean stepping;
     private boolean doubted;
@@ -83,7 +83,7 @@ final class OurMember implements Member {
         if (wal.isNew() && voters.equals(List.of(id))) {
             wal.bootstrap(id);
         }
-        Restored restored = wal.restored();
+        PersistentState restored = wal.restored();
         // Long timeouts, so that elections begin where the test wants them; different ones, so that they end.
         long sooner = 20L * (id.charAt(0) % 8);
         this.core = new RaftCore(id, SETTINGS, bound -> bound - 1 - sooner, restored);
@@ -118,18 +118,18 @@ final class OurMember implements Member {
         }
     }
 
-    private void carryOut(Effects effects) throws IOException {
-        Effects.Install install = effects.install();
+    private void carryOut(RaftEffects effects) throws IOException {
+        RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {
             install(install);
         }
-        Effects.HardState state = effects.hardState();
+        RaftEffects.HardState state = effects.hardState();
         if (state != null) {
             changeDisk();
             wal.vote(state);
         }
-        effects.early().forEach(send -> send(send.to(), send.message()));
-        List<Entry> entries = effects.entries();
+        effects.earlyMessages().forEach(send -> send(send.to(), send.message()));
+        List<RaftEntry> entries = effects.entries();
         if (!entries.isEmpty()) {
             Runnable first = beforeAppend;
             beforeAppend = null;
@@ -137,18 +137,19 @@ final class OurMember implements Member {
                 first.run();
             }
             changeDisk();
-            wal.append(entries, core.commit());
+            wal.append(entries, core.commitIndex());
             disk.tailMap(entries.get(0).index(), true).clear();
             entries.forEach(this::remember);
-            mailbox.add(new RaftEvent.Persisted(entries.get(entries.size() - 1).index()));
+            mailbox.add(
+                    new RaftEvent.LogPersisted(entries.get(entries.size() - 1).index()));
         }
         effects.messages().forEach(send -> send(send.to(), send.message()));
-        for (Effects.Chunk chunk : effects.chunks()) {
+        for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
         effects.committed().forEach(this::apply);
-        effects.refused().forEach(refused -> refuse(refused.propose().request(), refused.reason()));
-        effects.answers().forEach(this::answered);
+        effects.rejectedProposals().forEach(refused -> refuse(refused.proposal().requestId(), refused.reason()));
+        effects.queryResults().forEach(this::answered);
     }
 
     private void changeDisk() {
@@ -157,30 +158,30 @@ final class OurMember implements Member {
         }
     }
 
-    private void remember(Entry entry) {
-        if (entry.kind() == Entry.Kind.COMMAND) {
+    private void remember(RaftEntry entry) {
+        if (entry.kind() == RaftEntry.Kind.COMMAND) {
             disk.put(entry.index(), text(entry));
         }
     }
 
-    private static String text(Entry entry) {
+    private static String text(RaftEntry entry) {
         return new String(entry.data(), StandardCharsets.UTF_8);
     }
 
-    private void apply(Entry entry) {
+    private void apply(RaftEntry entry) {
         if (entry.index() != applied + 1) {
             throw new IllegalStateException(id + " is to apply " + entry.index() + " after " + applied);
         }
         applied = entry.index();
         appliedTerm = entry.term();
-        if (entry.kind() == Entry.Kind.COMMAND) {
+        if (entry.kind() == RaftEntry.Kind.COMMAND) {
             machine.apply(text(entry));
-            Request request = entry.origin() == origin ? proposals.remove(entry.request()) : null;
+            Request request = entry.origin() == origin ? proposals.remove(entry.requestId()) : null;
             if (request != null) {
                 ensemble.acknowledged(request, this);
             }
-        } else if (entry.kind() == Entry.Kind.CONFIGURATION) {
-            configuration = Configuration.decode(entry.data());
+        } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+            configuration = VoterConfiguration.decode(entry.data());
         }
         reads.removeIf(waiting -> {
             boolean ready = waiting.index() <= applied;
@@ -192,7 +193,7 @@ final class OurMember implements Member {
     }
 
     /** A crash may come between any two changes of the files that an installation makes. */
-    private void install(Effects.Install install) throws IOException {
+    private void install(RaftEffects.SnapshotInstall install) throws IOException {
         if (crashAt >= 0) {
             CrashedInstall crashed = new CrashedInstall(directory);
             wal.install(install.meta(), install.data());
@@ -226,30 +227,30 @@ final class OurMember implements Member {
         }
     }
 
-    private void send(String to, Message message) {
+    private void send(String to, RaftMessage message) {
         Kind kind = Kind.OTHER;
-        if (message instanceof Message.VoteRequest request) {
+        if (message instanceof RaftMessage.VoteRequest request) {
             kind = request.pre() ? Kind.PRE_VOTE : Kind.VOTE_REQUEST;
             campaigns++;
-        } else if (message instanceof Message.VoteResponse response) {
+        } else if (message instanceof RaftMessage.VoteResponse response) {
             kind = response.pre() ? Kind.PRE_VOTE : Kind.VOTE;
-        } else if (message instanceof Message.AppendRequest request) {
+        } else if (message instanceof RaftMessage.AppendRequest request) {
             kind = request.entries().isEmpty() ? Kind.APPEND : Kind.ENTRIES;
-        } else if (message instanceof Message.AppendResponse || message instanceof Message.SnapshotResponse) {
+        } else if (message instanceof RaftMessage.AppendResponse || message instanceof RaftMessage.SnapshotResponse) {
             kind = Kind.ANSWER;
-        } else if (message instanceof Message.SnapshotRequest) {
+        } else if (message instanceof RaftMessage.SnapshotRequest) {
             kind = Kind.SNAPSHOT;
         }
         ensemble.post().send(new Parcel(id, to, kind, message));
     }
 
-    private void send(Effects.Chunk chunk) throws IOException {
+    private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
         byte[] piece = wal.snapshots().piece(chunk.meta(), chunk.offset(), CHUNK_BYTES);
         SnapshotFiles.Stored stored = wal.snapshots().newest();
         if (piece != null && stored != null) {
             send(
                     chunk.to(),
-                    new Message.SnapshotRequest(
+                    new RaftMessage.SnapshotRequest(
                             chunk.term(),
                             chunk.round(),
                             chunk.meta(),
@@ -260,17 +261,17 @@ final class OurMember implements Member {
         }
     }
 
-    private void refuse(long request, Effects.Refusal reason) {
+    private void refuse(long request, RaftEffects.RejectReason reason) {
         Request refused = proposals.remove(request);
         if (refused != null) {
             refused.refuse(reason.name());
         }
     }
 
-    private void answered(Effects.Answer answer) {
+    private void answered(RaftEffects.QueryResult answer) {
         Asked asked = (Asked) answer.token();
-        if (answer.refusal() != null) {
-            asked.request().refuse(answer.refusal().name());
+        if (answer.rejectReason() != null) {
+            asked.request().refuse(answer.rejectReason().name());
         } else if (answer.index() > applied) {
             reads.add(new Waiting(answer.index(), asked));
         } else {
@@ -282,13 +283,13 @@ final class OurMember implements Member {
 
     @Override
     public void connect(List<String> reachable) {
-        step(List.of(new RaftEvent.Connected(new TreeSet<>(reachable))));
+        step(List.of(new RaftEvent.ConnectivityChanged(new TreeSet<>(reachable))));
     }
 
     @Override
     public void receive(Parcel parcel) {
         doubted = doubted && parcel.kind() != Kind.APPEND && parcel.kind() != Kind.ENTRIES;
-        step(List.of(new RaftEvent.Received(parcel.from(), (Message) parcel.content())));
+        step(List.of(new RaftEvent.MessageReceived(parcel.from(), (RaftMessage) parcel.content())));
     }
 
     @Override
@@ -332,24 +333,24 @@ final class OurMember implements Member {
     public void propose(Request request) {
         long number = ++requests;
         proposals.put(number, request);
-        step(List.of(new RaftEvent.Propose(
+        step(List.of(new RaftEvent.Proposal(
                 core.term(), id, origin, number, request.command().getBytes(StandardCharsets.UTF_8))));
     }
 
     @Override
     public void read(Request request, Consumer<List<String>> seen) {
-        step(List.of(new RaftEvent.Read(id, new Asked(request, seen))));
+        step(List.of(new RaftEvent.ReadIndexRequest(id, new Asked(request, seen))));
     }
 
     @Override
     public void change(Request request, String member, boolean add) {
-        step(List.of(new RaftEvent.Change(member, add, new Asked(request, state -> request.acknowledge()))));
+        step(List.of(new RaftEvent.MembershipChange(member, add, new Asked(request, state -> request.acknowledge()))));
     }
 
     /** A leader hands over, and its successor removes it. */
     @Override
     public void leave(Request request) {
-        step(List.of(new RaftEvent.Transfer(null)));
+        step(List.of(new RaftEvent.TransferLeadership(null)));
         ensemble.within(() -> ensemble.leader() != null && !id.equals(ensemble.leader()));
         String successor = ensemble.leader();
         if (successor == null || successor.equals(id)) {

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.nio.file.Files;
@@ -79,11 +79,11 @@ class ApplierTest {
     @Test
     void whileTooMuchWaitsToBeApplied_noEntriesComeIn_butHeartbeatsDo(@TempDir Path directory) throws Exception {
         byte[] large = new byte[1 << 20];
-        List<Entry> many = LongStream.rangeClosed(1, 65)
-                .mapToObj(index -> new Entry(index, 1, Entry.Kind.COMMAND, 1, index, large))
+        List<RaftEntry> many = LongStream.rangeClosed(1, 65)
+                .mapToObj(index -> new RaftEntry(index, 1, RaftEntry.Kind.COMMAND, 1, index, large))
                 .toList();
         RaftEvent entries = received(many.subList(0, 1));
-        RaftEvent command = new RaftEvent.Propose(1, "b", 1, 1, large);
+        RaftEvent command = new RaftEvent.Proposal(1, "b", 1, 1, large);
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
             Applier applier = applier(wal, Runnable::run);
             mailbox.heed(applier::isBehind);
@@ -206,11 +206,11 @@ class ApplierTest {
                 });
     }
 
-    private static Entry command(long index) {
-        return new Entry(index, 1, Entry.Kind.COMMAND, 1, index, new byte[1]);
+    private static RaftEntry command(long index) {
+        return new RaftEntry(index, 1, RaftEntry.Kind.COMMAND, 1, index, new byte[1]);
     }
 
-    private static RaftEvent received(List<Entry> entries) {
-        return new RaftEvent.Received("b", new Message.AppendRequest(1, 0, 0, 0, 0, entries));
+    private static RaftEvent received(List<RaftEntry> entries) {
+        return new RaftEvent.MessageReceived("b", new RaftMessage.AppendRequest(1, 0, 0, 0, 0, entries));
     }
 }

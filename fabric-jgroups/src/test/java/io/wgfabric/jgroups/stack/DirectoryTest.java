@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.net.PeerAuthorizer;
-import io.wgfabric.jgroups.raft.Configuration;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -28,7 +28,7 @@ class DirectoryTest {
         ChannelTransport transport = new ChannelTransport(
                 "a",
                 (to, kind, content) -> asked.add(to),
-                new PeerAuthorizer(member -> true, () -> Configuration.NONE));
+                new PeerAuthorizer(member -> true, () -> VoterConfiguration.NONE));
         try (JChannel channel =
                 new JChannel(transport, directory, new NAKACK2().useMcastXmit(false), new UNICAST3(), new GMS())) {
             channel.connect("directory-test");

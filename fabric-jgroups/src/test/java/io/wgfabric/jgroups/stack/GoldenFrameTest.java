@@ -3,8 +3,8 @@ package io.wgfabric.jgroups.stack;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.jgroups.GoldenFiles;
-import io.wgfabric.jgroups.raft.Effects.Refusal;
-import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -28,13 +28,13 @@ class GoldenFrameTest {
     private static Map<String, Frame> examples() {
         byte[] bytes = "some bytes".getBytes(StandardCharsets.US_ASCII);
         return new TreeMap<>(Map.of(
-                "Consensus", new Frame.Consensus(new Message.TimeoutNow(5)),
+                "Consensus", new Frame.Consensus(new RaftMessage.TimeoutNow(5)),
                 "Forward", new Frame.Forward(5, 6, 7, bytes),
                 "Refused", new Frame.Refused(5, 7),
                 "Ask", new Frame.Ask(7, Question.Kind.ADD_VOTER, "nü2"),
                 "Ask-read", new Frame.Ask(7, Question.Kind.READ, ""),
                 "Told", new Frame.Told(7, null, 9),
-                "Told-refusal", new Frame.Told(7, Refusal.NOT_READY, 0),
+                "Told-refusal", new Frame.Told(7, RejectReason.NOT_READY, 0),
                 "Datagram", new Frame.Datagram(bytes)));
     }
 
@@ -66,7 +66,7 @@ class GoldenFrameTest {
                         .toList());
         assertEquals(
                 List.of("NOT_LEADER 1", "BUSY 2", "NOT_READY 3", "LAST_VOTER 4", "IS_LEADER 5"),
-                Arrays.stream(Refusal.values())
+                Arrays.stream(RejectReason.values())
                         .map(refusal -> refusal + " " + refusal.code())
                         .toList());
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.net.PeerAuthorizer;
-import io.wgfabric.jgroups.raft.Configuration;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.util.Arrays;
@@ -66,7 +66,7 @@ class MessageFilterTest {
 
     @Test
     void objectOfAnotherMember_isNeverMade() throws Exception {
-        PeerAuthorizer gate = new PeerAuthorizer(member -> true, () -> Configuration.NONE);
+        PeerAuthorizer gate = new PeerAuthorizer(member -> true, () -> VoterConfiguration.NONE);
         ChannelTransport transport = new ChannelTransport("a", (member, kind, content) -> true, gate);
         transport.received("b", written(new ObjectMessage(null, new Foreign())));
         await().until(() -> gate.rejectionCount() + MADE.get() > 0);

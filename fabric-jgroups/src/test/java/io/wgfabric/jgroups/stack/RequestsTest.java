@@ -12,12 +12,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Effects.Refusal;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,8 +59,9 @@ class RequestsTest {
         return assertInstanceOf(Frame.Forward.class, sent.get(number));
     }
 
-    private static Entry entry(long index, long term, Frame.Forward forward) {
-        return new Entry(index, term, Entry.Kind.COMMAND, forward.origin(), forward.request(), forward.command());
+    private static RaftEntry entry(long index, long term, Frame.Forward forward) {
+        return new RaftEntry(
+                index, term, RaftEntry.Kind.COMMAND, forward.origin(), forward.request(), forward.command());
     }
 
     private static LogException failure(CompletableFuture<?> future) {
@@ -90,7 +91,8 @@ class RequestsTest {
         leader(3, "a");
         Frame.Forward forward = forward(0);
         assertEquals(3, forward.term());
-        requests.applied(new Entry(8, 3, Entry.Kind.COMMAND, ORIGIN + 1, forward.request(), COMMAND), new byte[] {9});
+        requests.applied(
+                new RaftEntry(8, 3, RaftEntry.Kind.COMMAND, ORIGIN + 1, forward.request(), COMMAND), new byte[] {9});
         assertFalse(answer.isDone(), "another member's request of the same number");
         requests.applied(entry(9, 3, forward), new byte[] {1});
         assertArrayEquals(new byte[] {1}, answer.join());
@@ -180,7 +182,8 @@ class RequestsTest {
         requests.received("d", new Frame.Forward(3, 6, 7 << 12, COMMAND));
         assertEquals(List.of("c", "d"), proposed());
 
-        requests.refused(new Effects.Refused(new RaftEvent.Propose(3, "c", 5, 7 << 12, COMMAND), Refusal.NOT_LEADER));
+        requests.refused(new RaftEffects.RejectedProposal(
+                new RaftEvent.Proposal(3, "c", 5, 7 << 12, COMMAND), RejectReason.NOT_LEADER));
         requests.received("c", first);
         assertEquals(
                 List.of(new Frame.Refused(3, 7 << 12), new Frame.Refused(3, 7 << 12)),
@@ -194,7 +197,7 @@ class RequestsTest {
     private List<String> proposed() {
         List<RaftEvent> events = new ArrayList<>();
         mailbox.drainTo(events);
-        return events.stream().map(event -> ((RaftEvent.Propose) event).from()).toList();
+        return events.stream().map(event -> ((RaftEvent.Proposal) event).from()).toList();
     }
 
     @Test
@@ -278,7 +281,7 @@ class RequestsTest {
     void snapshotThatMayContainACommand_leavesItsOutcomeUnknown() {
         leader(3, "a");
         CompletableFuture<byte[]> answer = requests.append(COMMAND, LONG);
-        requests.installed(new SnapshotMeta(100, 3, Configuration.of(Set.of("a", "b", "c"))));
+        requests.installed(new SnapshotMeta(100, 3, VoterConfiguration.of(Set.of("a", "b", "c"))));
         assertSame(Outcome.UNKNOWN, failure(answer).outcome());
     }
 
@@ -287,7 +290,7 @@ class RequestsTest {
         leader(3, "a");
         CompletableFuture<Void> read = requests.ask(Question.Kind.READ, "", LONG);
         Frame.Ask ask = assertInstanceOf(Frame.Ask.class, sent.get(0));
-        requests.received("a", new Frame.Told(ask.request(), Refusal.NOT_LEADER, 0));
+        requests.received("a", new Frame.Told(ask.request(), RejectReason.NOT_LEADER, 0));
         leader(4, "c");
         assertEquals(ask, sent.get(1));
         requests.received("c", new Frame.Told(ask.request(), null, 20));
@@ -303,7 +306,7 @@ class RequestsTest {
         requests.received("c", new Frame.Forward(5, 1, 2, COMMAND));
         List<RaftEvent> events = new ArrayList<>();
         mailbox.take(events, 0);
-        RaftEvent.Propose propose = assertInstanceOf(RaftEvent.Propose.class, events.get(0));
+        RaftEvent.Proposal propose = assertInstanceOf(RaftEvent.Proposal.class, events.get(0));
         assertEquals("c", propose.from());
         assertEquals(5, propose.term());
     }
@@ -328,7 +331,7 @@ class RequestsTest {
         List<Frame> frames = List.of(
                 new Frame.Refused(1, 2),
                 new Frame.Ask(3, Question.Kind.ADD_VOTER, "zoë"),
-                new Frame.Told(4, Refusal.BUSY, 5),
+                new Frame.Told(4, RejectReason.BUSY, 5),
                 new Frame.Told(4, null, 5));
         for (Frame frame : frames) {
             byte[] bytes = Frame.encode(frame);

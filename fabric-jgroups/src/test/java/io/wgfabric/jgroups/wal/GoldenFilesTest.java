@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.GoldenFiles;
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,12 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 class GoldenFilesTest {
     private static final String FIRST = "00000000000000000001.wal";
     private static final String SECOND = "00000000000000000002.wal";
-    private static final Configuration CONFIGURATION = Configuration.of(List.of("n1", "ü2"));
-    private static final Entry CONFIGURED = Entry.configuration(1, 1, CONFIGURATION);
-    private static final Entry NOOP = Entry.noop(2, 2);
-    private static final Entry COMMAND = new Entry(3, 2, Entry.Kind.COMMAND, 0x0102030405060708L, 9, text("a command"));
-    private static final Entry INTERNAL = new Entry(4, 2, Entry.Kind.INTERNAL, 0, 0, text("internal"));
-    private static final Entry DROPPED = new Entry(5, 2, Entry.Kind.COMMAND, 1, 2, text("dropped"));
+    private static final VoterConfiguration CONFIGURATION = VoterConfiguration.of(List.of("n1", "ü2"));
+    private static final RaftEntry CONFIGURED = RaftEntry.configuration(1, 1, CONFIGURATION);
+    private static final RaftEntry NOOP = RaftEntry.noop(2, 2);
+    private static final RaftEntry COMMAND =
+            new RaftEntry(3, 2, RaftEntry.Kind.COMMAND, 0x0102030405060708L, 9, text("a command"));
+    private static final RaftEntry INTERNAL = new RaftEntry(4, 2, RaftEntry.Kind.INTERNAL, 0, 0, text("internal"));
+    private static final RaftEntry DROPPED = new RaftEntry(5, 2, RaftEntry.Kind.COMMAND, 1, 2, text("dropped"));
 
     /** The offset of the last frame in the pinned segment of version 1. */
     private static final int TRUNCATION = 0x133;
@@ -83,7 +84,7 @@ class GoldenFilesTest {
     /** A segment after a snapshot that the leader sent: all before it is void. */
     @Test
     void segmentAfterASnapshotIsReadAndWrittenAsEver() throws IOException {
-        Entry after = new Entry(101, 7, Entry.Kind.COMMAND, 3, 4, text("after"));
+        RaftEntry after = new RaftEntry(101, 7, RaftEntry.Kind.COMMAND, 3, 4, text("after"));
         try (SegmentLog log = new SegmentLog(disk, SegmentLog.SEGMENT_BYTES)) {
             log.append(List.of(CONFIGURED), 1);
             log.reset(100, 6);

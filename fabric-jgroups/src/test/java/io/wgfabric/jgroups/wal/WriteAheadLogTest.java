@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects.HardState;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEffects.HardState;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class WriteAheadLogTest {
-    private static final Configuration ABC = Configuration.of(List.of("a", "b", "c"));
+    private static final VoterConfiguration ABC = VoterConfiguration.of(List.of("a", "b", "c"));
 
     @TempDir
     Path directory;
@@ -35,12 +35,12 @@ class WriteAheadLogTest {
         return WriteAheadLog.open(directory, "cluster/a");
     }
 
-    private static Entry command(long index, long term) {
-        return new Entry(index, term, Entry.Kind.COMMAND, 7, index, ("command " + index).getBytes(UTF_8));
+    private static RaftEntry command(long index, long term) {
+        return new RaftEntry(index, term, RaftEntry.Kind.COMMAND, 7, index, ("command " + index).getBytes(UTF_8));
     }
 
-    private static List<Entry> commands(long from, long to, long term) {
-        List<Entry> entries = new ArrayList<>();
+    private static List<RaftEntry> commands(long from, long to, long term) {
+        List<RaftEntry> entries = new ArrayList<>();
         for (long i = from; i <= to; i++) {
             entries.add(command(i, term));
         }
@@ -65,14 +65,14 @@ class WriteAheadLogTest {
             wal.append(commands(5, 6, 4), 4);
         }
         try (WriteAheadLog wal = open()) {
-            Restored restored = wal.restored();
+            PersistentState restored = wal.restored();
             assertEquals(4, restored.term(), "the term of the last entry at least");
             assertEquals(
                     List.of(2L, 2L, 2L, 3L, 4L, 4L),
-                    restored.entries().stream().map(Entry::term).toList());
+                    restored.entries().stream().map(RaftEntry::term).toList());
             assertArrayEquals(command(5, 4).data(), restored.entries().get(4).data());
             assertEquals(7, restored.entries().get(4).origin());
-            assertEquals(4, restored.commit());
+            assertEquals(4, restored.commitIndex());
         }
     }
 
@@ -80,19 +80,19 @@ class WriteAheadLogTest {
     void recoveredLog_hasOneVoter_aboveEveryTerm_andRecoversOnce() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.vote(new HardState(1, null));
-            wal.append(List.of(Entry.configuration(1, 1, ABC)), 0);
+            wal.append(List.of(RaftEntry.configuration(1, 1, ABC)), 0);
             wal.append(commands(2, 3, 4), 2);
             wal.vote(new HardState(9, "b"));
             wal.recover("a");
             wal.recover("a");
         }
         try (WriteAheadLog wal = open()) {
-            Restored restored = wal.restored();
+            PersistentState restored = wal.restored();
             assertEquals(10, restored.term());
             assertNull(restored.vote());
             assertEquals(4, restored.entries().size());
             assertEquals(10, restored.entries().get(3).term());
-            assertEquals(Configuration.of(List.of("a")), wal.configuration());
+            assertEquals(VoterConfiguration.of(List.of("a")), wal.configuration());
         }
     }
 
@@ -101,7 +101,7 @@ class WriteAheadLogTest {
         byte[] voteBefore;
         try (WriteAheadLog wal = open()) {
             wal.vote(new HardState(3, "b"));
-            wal.append(List.of(Entry.configuration(1, 1, ABC)), 1);
+            wal.append(List.of(RaftEntry.configuration(1, 1, ABC)), 1);
             voteBefore = Files.readAllBytes(directory.resolve("vote"));
             wal.recover("a");
         }
@@ -155,7 +155,7 @@ class WriteAheadLogTest {
             wal.append(commands(1, 2, 1), 0);
             synced = Files.readAllBytes(segment());
             byte[] large = "some text ".repeat(200).getBytes(UTF_8);
-            wal.append(List.of(new Entry(3, 1, Entry.Kind.COMMAND, 7, 3, large)), 0);
+            wal.append(List.of(new RaftEntry(3, 1, RaftEntry.Kind.COMMAND, 7, 3, large)), 0);
         }
         Path file = segment();
         byte[] whole = withoutMark(Files.readAllBytes(file));
@@ -190,7 +190,7 @@ class WriteAheadLogTest {
     @Test
     void pageThatIsMissingInWhatWasSynced_isRefused() throws IOException {
         try (WriteAheadLog wal = open()) {
-            wal.append(List.of(new Entry(1, 1, Entry.Kind.COMMAND, 7, 1, new byte[5000])), 0);
+            wal.append(List.of(new RaftEntry(1, 1, RaftEntry.Kind.COMMAND, 7, 1, new byte[5000])), 0);
         }
         Path file = segment();
         byte[] bytes = Files.readAllBytes(file);
@@ -278,7 +278,7 @@ class WriteAheadLogTest {
             wal.append(commands(11, 12, 2), 11);
         }
         try (WriteAheadLog wal = open()) {
-            Restored restored = wal.restored();
+            PersistentState restored = wal.restored();
             assertEquals(new SnapshotMeta(8, 1, ABC), restored.snapshot());
             assertEquals(12, restored.baseIndex() + restored.entries().size());
             SnapshotFiles.Stored stored = wal.snapshots().newest();
@@ -353,7 +353,7 @@ class WriteAheadLogTest {
         byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
             for (int i = 1; i <= 40; i++) {
-                wal.append(List.of(new Entry(i, 1, Entry.Kind.COMMAND, 1, i, large)), 0);
+                wal.append(List.of(new RaftEntry(i, 1, RaftEntry.Kind.COMMAND, 1, i, large)), 0);
             }
         }
         Path second = directory.resolve(String.format(Locale.ROOT, "%020d.wal", 2));
@@ -367,7 +367,7 @@ class WriteAheadLogTest {
         byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
             for (int i = 1; i <= 40; i++) {
-                wal.append(List.of(new Entry(i, 1, Entry.Kind.COMMAND, 1, i, large)), 0);
+                wal.append(List.of(new RaftEntry(i, 1, RaftEntry.Kind.COMMAND, 1, i, large)), 0);
             }
             wal.append(List.of(command(10, 2)), 0);
             wal.append(commands(11, 12, 2), 0);
@@ -402,7 +402,7 @@ class WriteAheadLogTest {
             Files.write(second, left);
         }
         try (WriteAheadLog wal = open()) {
-            Restored restored = wal.restored();
+            PersistentState restored = wal.restored();
             assertEquals(5, restored.baseIndex() + restored.entries().size());
             assertEquals(
                     2, restored.entries().get(restored.entries().size() - 1).term());
@@ -418,8 +418,8 @@ class WriteAheadLogTest {
         try (WriteAheadLog wal = open()) {
             assertEquals(1, wal.restored().term());
             assertNull(wal.restored().vote());
-            Entry first = wal.restored().entries().get(0);
-            assertEquals(Configuration.of(List.of("a")), Configuration.decode(first.data()));
+            RaftEntry first = wal.restored().entries().get(0);
+            assertEquals(VoterConfiguration.of(List.of("a")), VoterConfiguration.decode(first.data()));
         }
     }
 }

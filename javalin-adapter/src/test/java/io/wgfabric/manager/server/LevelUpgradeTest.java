@@ -19,8 +19,8 @@ import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.javalin.cli.FabricCommand;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -160,8 +160,8 @@ class LevelUpgradeTest {
     /** Appends an entry that a newer program has committed. */
     private static void appendUnknown(Path raft, String owner) throws IOException {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
-            Restored restored = log.restored();
-            Entry last = restored.entries().get(restored.entries().size() - 1);
+            PersistentState restored = log.restored();
+            RaftEntry last = restored.entries().get(restored.entries().size() - 1);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Actor.system("newer"),
@@ -170,7 +170,7 @@ class LevelUpgradeTest {
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);
-            Entry entry = new Entry(last.index() + 1, last.term(), Entry.Kind.COMMAND, 0, 0, unknown);
+            RaftEntry entry = new RaftEntry(last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, 0, 0, unknown);
             log.append(List.of(entry), entry.index());
         }
     }

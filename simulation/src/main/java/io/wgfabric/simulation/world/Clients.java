@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.stack.Question;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -78,8 +78,8 @@ final class Clients {
     private void scan() {
         RaftChecker raft = world.raft();
         while (scanned < raft.highest()) {
-            Entry entry = raft.committedAt(++scanned);
-            if (entry.kind() == Entry.Kind.COMMAND) {
+            RaftEntry entry = raft.committedAt(++scanned);
+            if (entry.kind() == RaftEntry.Kind.COMMAND) {
                 Long other = places.put(ByteBuffer.wrap(entry.data()).getLong(), scanned);
                 Violation.unless(other == null, "the command at " + other + " is at " + scanned + " once more");
             }

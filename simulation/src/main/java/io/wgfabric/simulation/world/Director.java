@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.stack.Question;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,12 +110,12 @@ final class Director {
     }
 
     private void changeBy(SimulatedProcess process, SimulatedMember subject, boolean add) {
-        Configuration rest = process.core().configuration().without(subject.id());
+        VoterConfiguration rest = process.core().configuration().without(subject.id());
         long live = rest.voters().stream().filter(world::isIntact).count();
         int fewest = profile.whole() ? 2 : 0; // with a single voter there would be only one clock
         if (add && !subject.isLost()) {
             world.clients().change(process, Question.Kind.ADD_VOTER, subject.id());
-        } else if (!add && live >= rest.majority() && rest.voters().size() >= fewest) {
+        } else if (!add && live >= rest.quorumSize() && rest.voters().size() >= fewest) {
             world.clients().change(process, Question.Kind.REMOVE_VOTER, subject.id());
         }
     }
@@ -124,7 +124,7 @@ final class Director {
         SimulatedMember leader = world.leader();
         if (leader != null) {
             String target = dice.nextBoolean() ? null : world.pick(dice).id();
-            leader.run(0, dice, process -> process.offer(new RaftEvent.Transfer(target)));
+            leader.run(0, dice, process -> process.offer(new RaftEvent.TransferLeadership(target)));
             world.step(leader, fuse(dice), dice);
         }
     }
@@ -244,7 +244,7 @@ final class Director {
      */
     private void elect(SplittableRandom dice) {
         SimulatedMember candidate = world.pick(dice);
-        for (int i = 0; i < 4 && !candidate.holding().configuration().has(candidate.id()); i++) {
+        for (int i = 0; i < 4 && !candidate.holding().configuration().contains(candidate.id()); i++) {
             candidate = world.pick(dice); // prefer one that may be elected
         }
         if (!candidate.isUp()) {
@@ -280,13 +280,13 @@ final class Director {
         List<String> circle = new ArrayList<>(subset(dice));
         SimulatedProcess process = candidate.process();
         if (process != null && dice.nextInt(3) > 0) {
-            Configuration voters = process.core().configuration();
+            VoterConfiguration voters = process.core().configuration();
             circle = new ArrayList<>(voters.voters());
             circle.remove(candidate.id());
             if (leader != null) {
                 circle.remove(leader.id());
             }
-            while (circle.size() >= voters.majority() && !circle.isEmpty()) {
+            while (circle.size() >= voters.quorumSize() && !circle.isEmpty()) {
                 circle.remove(dice.nextInt(circle.size()));
             }
         }

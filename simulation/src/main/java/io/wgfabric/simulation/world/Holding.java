@@ -1,10 +1,10 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -24,10 +24,10 @@ final class Holding {
     private long[] terms = new long[64];
 
     private long last;
-    private final TreeMap<Long, Configuration> configurations = new TreeMap<>();
+    private final TreeMap<Long, VoterConfiguration> configurations = new TreeMap<>();
 
     Holding() {
-        configurations.put(0L, Configuration.NONE);
+        configurations.put(0L, VoterConfiguration.NONE);
     }
 
     private Holding(Holding other) {
@@ -45,7 +45,7 @@ final class Holding {
     }
 
     /** Returns the configuration in force: the latest one in the log. */
-    Configuration configuration() {
+    VoterConfiguration configuration() {
         return configurations.lastEntry().getValue();
     }
 
@@ -57,7 +57,7 @@ final class Holding {
         return index <= snapshot || (index <= last && terms[(int) index] == entryTerm);
     }
 
-    void vote(Effects.@Nullable HardState state) {
+    void vote(RaftEffects.@Nullable HardState state) {
         if (state != null) {
             term = state.term();
             vote = state.vote();
@@ -70,7 +70,7 @@ final class Holding {
         return probation;
     }
 
-    void install(Effects.@Nullable Install install) {
+    void install(RaftEffects.@Nullable SnapshotInstall install) {
         if (install != null) {
             install(install.meta());
         }
@@ -94,15 +94,15 @@ final class Holding {
         }
     }
 
-    void append(List<Entry> entries) {
-        for (Entry entry : entries) {
+    void append(List<RaftEntry> entries) {
+        for (RaftEntry entry : entries) {
             int index = (int) entry.index();
             grow(index);
             configurations.tailMap(entry.index(), true).clear();
             terms[index] = entry.term();
             last = index;
-            if (entry.kind() == Entry.Kind.CONFIGURATION) {
-                configurations.put(entry.index(), Configuration.decode(entry.data()));
+            if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+                configurations.put(entry.index(), VoterConfiguration.decode(entry.data()));
             }
         }
     }
@@ -125,7 +125,7 @@ final class Holding {
      * @param unfinished the effects of that step
      * @return the data that is held from now on
      */
-    Holding found(String member, Restored disk, @Nullable Effects unfinished) {
+    Holding found(String member, PersistentState disk, @Nullable RaftEffects unfinished) {
         Holding expected = new Holding(this);
         boolean same = expected.equalsTo(disk);
         if (unfinished != null && !same) {
@@ -154,7 +154,7 @@ final class Holding {
         return expected;
     }
 
-    private boolean equalsTo(Restored disk) {
+    private boolean equalsTo(PersistentState disk) {
         // A snapshot is installed before its term is written, and then stands for the term.
         boolean behind = term < terms[(int) last];
         if (disk.term() != (behind ? terms[(int) last] : term)
@@ -163,7 +163,7 @@ final class Holding {
                 || disk.snapshot().index() < snapshot) {
             return false;
         }
-        for (Entry entry : disk.entries()) {
+        for (RaftEntry entry : disk.entries()) {
             long known = terms[(int) entry.index()];
             if (known != entry.term() && (known != 0 || entry.index() > snapshot)) {
                 return false;

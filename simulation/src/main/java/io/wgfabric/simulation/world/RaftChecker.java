@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -14,12 +14,12 @@ import java.util.Set;
 final class RaftChecker {
     private record Position(long index, long term) {}
 
-    private record Content(Entry entry, long previousTerm) {}
+    private record Content(RaftEntry entry, long previousTerm) {}
 
     private record Ballot(String member, long term) {}
 
     /** An entry and the term of the leader that first knew it to be committed. */
-    private record Committed(Entry entry, long by) {}
+    private record Committed(RaftEntry entry, long by) {}
 
     private final Map<Long, String> leaders = new HashMap<>();
     private final Map<Ballot, String> votes = new HashMap<>();
@@ -31,7 +31,7 @@ final class RaftChecker {
     private long lastChange;
 
     /** The founders of a cluster begin with one entry that needs no leader. */
-    RaftChecker(Entry founding) {
+    RaftChecker(RaftEntry founding) {
         committed.add(new Committed(founding, 0));
     }
 
@@ -58,7 +58,7 @@ final class RaftChecker {
         handovers++;
     }
 
-    Entry committedAt(long index) {
+    RaftEntry committedAt(long index) {
         return committed.get((int) index - 1).entry();
     }
 
@@ -88,9 +88,9 @@ final class RaftChecker {
     }
 
     /** Checks log matching: the same index and term mean the same entry and the same predecessor. */
-    void logged(Entry entry, long previousTerm) {
-        hadOneVoter |= entry.kind() == Entry.Kind.CONFIGURATION
-                && Configuration.decode(entry.data()).voters().size() < 2;
+    void logged(RaftEntry entry, long previousTerm) {
+        hadOneVoter |= entry.kind() == RaftEntry.Kind.CONFIGURATION
+                && VoterConfiguration.decode(entry.data()).voters().size() < 2;
         Content known = logged.putIfAbsent(new Position(entry.index(), entry.term()), new Content(entry, previousTerm));
         if (known != null) {
             if (!same(known.entry(), entry)) {
@@ -106,7 +106,7 @@ final class RaftChecker {
      * Checks that a change of the voters waits until the last one is committed, and until the leader has committed an
      * entry of its own term (section 4.1 and its correction of 2015).
      */
-    void changes(String leader, Entry change, long lastChange, boolean established) {
+    void changes(String leader, RaftEntry change, long lastChange, boolean established) {
         if (!established) {
             throw new Violation(leader + " began a change of the voters before it committed in term " + change.term());
         }
@@ -117,7 +117,7 @@ final class RaftChecker {
     }
 
     /** Checks that a majority of the configuration in force has on disk what a leader commits. */
-    void commits(String leader, Entry entry, long term, Configuration inForce, Set<String> holders) {
+    void commits(String leader, RaftEntry entry, long term, VoterConfiguration inForce, Set<String> holders) {
         int count = 0;
         for (String voter : inForce.voters()) {
             count += holders.contains(voter) ? 1 : 0;
@@ -127,7 +127,7 @@ final class RaftChecker {
                     + " that only " + holders + " of " + inForce + " hold");
         }
         committed.add(new Committed(entry, term));
-        lastChange = entry.kind() == Entry.Kind.CONFIGURATION ? entry.index() : lastChange;
+        lastChange = entry.kind() == RaftEntry.Kind.CONFIGURATION ? entry.index() : lastChange;
     }
 
     /** Returns the index of the last change of the voters that was committed; 0 for none. */
@@ -138,9 +138,9 @@ final class RaftChecker {
     /** Checks state-machine safety, at the commit already: one entry for each index, and a leader commits it first. */
     void knowsCommitted(String member, RaftCore core, long from) {
         Violation.unless(
-                core.commit() <= highest(),
-                member + " has commit index " + core.commit() + ", but nobody committed it");
-        for (long index = Math.max(from, core.baseIndex() + 1); index <= core.commit(); index++) {
+                core.commitIndex() <= highest(),
+                member + " has commit index " + core.commitIndex() + ", but nobody committed it");
+        for (long index = Math.max(from, core.baseIndex() + 1); index <= core.commitIndex(); index++) {
             if (core.termAt(index) != committedAt(index).term()) {
                 throw new Violation(member + " has entry " + index + " of term " + core.termAt(index)
                         + " as committed, but the one of term "
@@ -166,10 +166,10 @@ final class RaftChecker {
                 member + " got a snapshot at " + index + " with a state that nobody had");
     }
 
-    private static boolean same(Entry one, Entry two) {
+    private static boolean same(RaftEntry one, RaftEntry two) {
         return one.kind() == two.kind()
                 && one.origin() == two.origin()
-                && one.request() == two.request()
+                && one.requestId() == two.requestId()
                 && (one.data() == two.data() || Arrays.equals(one.data(), two.data()));
     }
 }

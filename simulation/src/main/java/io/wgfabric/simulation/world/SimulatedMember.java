@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEffects;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class SimulatedMember {
     private String voter;
 
     private @Nullable SimulatedProcess process;
-    private @Nullable Effects unfinished;
+    private @Nullable RaftEffects unfinished;
     private boolean wasStarted;
     private boolean lost;
     private int starts;
@@ -122,11 +122,11 @@ final class SimulatedMember {
     }
 
     /** Notes the effects that are being carried out; null once that is done. */
-    void begin(@Nullable Effects effects) {
+    void begin(@Nullable RaftEffects effects) {
         unfinished = effects;
     }
 
-    @Nullable Effects unfinished() {
+    @Nullable RaftEffects unfinished() {
         return unfinished;
     }
 
@@ -149,11 +149,11 @@ final class SimulatedMember {
     }
 
     /** Compares what a start found with what must be there; the first start is taken as it is. */
-    void found(Restored restored) {
+    void found(PersistentState restored) {
         if (wasStarted) {
             holding = holding.found(id, restored, unfinished);
         } else {
-            holding.vote(new Effects.HardState(restored.term(), restored.vote(), restored.probation()));
+            holding.vote(new RaftEffects.HardState(restored.term(), restored.vote(), restored.probation()));
             holding.append(restored.entries());
         }
         wasStarted = true;

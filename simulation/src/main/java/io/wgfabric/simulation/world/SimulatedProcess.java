@@ -1,13 +1,13 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
-import io.wgfabric.jgroups.raft.Message;
+import io.wgfabric.jgroups.raft.PersistentState;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
-import io.wgfabric.jgroups.raft.Restored;
+import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.stack.Applier;
 import io.wgfabric.jgroups.stack.EffectRunner;
 import io.wgfabric.jgroups.stack.Frame;
@@ -47,7 +47,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
 
     private long checkedCommit;
     private long checkedTerm;
-    private @Nullable Configuration checkedConfiguration;
+    private @Nullable VoterConfiguration checkedConfiguration;
     private boolean led;
     /** Whether it leads since this step, and has told nobody yet. */
     private boolean elected;
@@ -62,10 +62,10 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
         wal = WriteAheadLog.open(
                 member.disk(), "world/" + member.id(), world.profile().segmentBytes());
         if (member.isFounder() && wal.isNew()) {
-            wal.append(List.of(Entry.configuration(1, 1, world.founders())), 1);
-            wal.vote(new Effects.HardState(1, null));
+            wal.append(List.of(RaftEntry.configuration(1, 1, world.founders())), 1);
+            wal.vote(new RaftEffects.HardState(1, null));
         }
-        Restored restored = wal.restored();
+        PersistentState restored = wal.restored();
         member.found(restored);
         core = new RaftCore(member.id(), world.profile().settings(), random::nextLong, restored);
         replica = world.newReplica(member.id());
@@ -95,13 +95,13 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     private void replay() throws IOException {
-        Effects effects = core.step(member.now(), List.of());
+        RaftEffects effects = core.step(member.now(), List.of());
         observe(effects);
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
         long written = carryOut(effects);
         if (written > 0) {
-            mailbox.offer(new RaftEvent.Persisted(written));
+            mailbox.offer(new RaftEvent.LogPersisted(written));
         }
     }
 
@@ -148,7 +148,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     void receive(SimulatedNetwork.Flying flying) {
         Frame frame = flying.frame();
         if (frame instanceof Frame.Consensus consensus) {
-            mailbox.offer(new RaftEvent.Received(flying.from(), consensus.message()));
+            mailbox.offer(new RaftEvent.MessageReceived(flying.from(), consensus.message()));
         } else if (frame instanceof Frame.Datagram datagram) {
             clock.told(flying.from(), datagram);
         } else {
@@ -168,11 +168,11 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     void step() throws IOException {
         List<RaftEvent> batch = new ArrayList<>();
         mailbox.drainTo(batch);
-        Effects effects = core.step(member.now(), batch);
+        RaftEffects effects = core.step(member.now(), batch);
         observe(effects);
         long written = carryOut(effects);
         while (written > 0) {
-            effects = core.step(member.now(), List.of(new RaftEvent.Persisted(written)));
+            effects = core.step(member.now(), List.of(new RaftEvent.LogPersisted(written)));
             observe(effects);
             written = carryOut(effects);
         }
@@ -201,17 +201,17 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     @SuppressWarnings("ReferenceEquality") // the same object needs no second look
-    private long carryOut(Effects effects) throws IOException {
+    private long carryOut(RaftEffects effects) throws IOException {
         member.begin(effects);
         sent = 0;
-        long written = runner.carryOut(effects, core.commit());
+        long written = runner.carryOut(effects, core.commitIndex());
         leads();
         promise(effects);
         if (core.lastIndex() != member.holding().last()) {
             throw new Violation(member.id() + " has entries to " + core.lastIndex() + " in memory, but to "
                     + member.holding().last() + " on disk");
         }
-        Configuration inForce = member.holding().configuration();
+        VoterConfiguration inForce = member.holding().configuration();
         if (inForce != checkedConfiguration && !inForce.equals(core.configuration())) {
             throw new Violation(member.id() + " counts " + core.configuration() + ", but its log says " + inForce);
         }
@@ -232,7 +232,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     /** Notes all writes of the step as held, since from here on others are told that they are on disk. */
-    private void promise(Effects effects) {
+    private void promise(RaftEffects effects) {
         if (sent < Integer.MAX_VALUE) {
             sent = Integer.MAX_VALUE;
             member.holding().install(effects.install());
@@ -242,69 +242,71 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     /** Checks a step before anybody hears of it. */
-    private void observe(Effects effects) {
+    private void observe(RaftEffects effects) {
         RaftChecker checker = world.raft();
         boolean leads = core.role() == RaftCore.Role.LEADER;
-        if (core.term() < checkedTerm || core.commit() < checkedCommit) {
+        if (core.term() < checkedTerm || core.commitIndex() < checkedCommit) {
             throw new Violation(member.id() + ": term or commit index went back");
         }
         elected = leads && (!led || core.term() != checkedTerm);
-        if (!leads && (!led || core.term() != checkedTerm) && !effects.early().isEmpty()) {
+        if (!leads
+                && (!led || core.term() != checkedTerm)
+                && !effects.earlyMessages().isEmpty()) {
             // A member that was elected while it is being removed leads until the removal is committed (section 4.2.2).
             throw new Violation(member.id() + " was elected in term " + core.term() + " and gave up in the same step");
         }
-        for (Entry entry : effects.entries()) {
+        for (RaftEntry entry : effects.entries()) {
             checker.logged(entry, core.termAt(entry.index() - 1));
             // One step may take a change from the leader of a term and win the election of the next.
-            if (leads && entry.kind() == Entry.Kind.CONFIGURATION && entry.term() == core.term()) {
+            if (leads && entry.kind() == RaftEntry.Kind.CONFIGURATION && entry.term() == core.term()) {
                 checker.changes(member.id(), entry, member.holding().configurationIndex(), isEstablished());
             }
         }
-        if (core.commit() > checkedCommit) {
+        if (core.commitIndex() > checkedCommit) {
             observeCommit(effects, leads || led);
         }
         checkedTerm = core.term();
         led = leads;
     }
 
-    private void observeCommit(Effects effects, boolean asLeader) {
+    private void observeCommit(RaftEffects effects, boolean asLeader) {
         RaftChecker checker = world.raft();
-        if (asLeader && core.commit() > checker.highest()) {
-            if (core.termAt(core.commit()) != core.term()) {
-                throw new Violation(member.id() + " committed entry " + core.commit() + " of an earlier term");
+        if (asLeader && core.commitIndex() > checker.highest()) {
+            if (core.termAt(core.commitIndex()) != core.term()) {
+                throw new Violation(member.id() + " committed entry " + core.commitIndex() + " of an earlier term");
             }
-            Configuration inForce = member.holding().configuration();
-            for (Entry entry : effects.entries()) {
-                if (entry.kind() == Entry.Kind.CONFIGURATION) {
-                    inForce = Configuration.decode(entry.data());
+            VoterConfiguration inForce = member.holding().configuration();
+            for (RaftEntry entry : effects.entries()) {
+                if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+                    inForce = VoterConfiguration.decode(entry.data());
                 }
             }
-            Set<String> holders = world.holders(core.commit(), core.termAt(core.commit()));
-            for (long index = checker.highest() + 1; index <= core.commit(); index++) {
+            Set<String> holders = world.holders(core.commitIndex(), core.termAt(core.commitIndex()));
+            for (long index = checker.highest() + 1; index <= core.commitIndex(); index++) {
                 checker.commits(member.id(), core.entryAt(index), core.term(), inForce, holders);
             }
         }
         checker.knowsCommitted(member.id(), core, checkedCommit + 1);
-        checkedCommit = core.commit();
+        checkedCommit = core.commitIndex();
     }
 
     /** Returns whether it leads and has committed in its term, as it must without any client's help. */
     boolean isEstablished() {
-        return core.role() == RaftCore.Role.LEADER && core.termAt(core.commit()) == core.term();
+        return core.role() == RaftCore.Role.LEADER && core.termAt(core.commitIndex()) == core.term();
     }
 
     @Override
-    public void send(String to, Message message) {
+    public void send(String to, RaftMessage message) {
         leads();
-        Effects effects = member.unfinished();
-        if (effects != null && sent++ == effects.early().size()) {
+        RaftEffects effects = member.unfinished();
+        if (effects != null && sent++ == effects.earlyMessages().size()) {
             promise(effects);
         }
-        if (message instanceof Message.VoteRequest request && !request.pre()) {
+        if (message instanceof RaftMessage.VoteRequest request && !request.pre()) {
             world.raft().voted(member.voter(), request.term(), member.id());
-        } else if (message instanceof Message.VoteResponse response && response.granted() && !response.pre()) {
+        } else if (message instanceof RaftMessage.VoteResponse response && response.granted() && !response.pre()) {
             world.raft().voted(member.voter(), response.term(), to);
-        } else if (message instanceof Message.TimeoutNow) {
+        } else if (message instanceof RaftMessage.TimeoutNow) {
             world.raft().handsOver();
         }
         send(to, new Frame.Consensus(message));
@@ -332,28 +334,28 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void committed(List<RaftEntry> entries) {
         applier.submit(entries);
     }
 
     @Override
-    public void refused(Effects.Refused refused) {
+    public void refused(RaftEffects.RejectedProposal refused) {
         requests.refused(refused);
     }
 
     @Override
-    public void answered(Effects.Answer answer) {
+    public void answered(RaftEffects.QueryResult answer) {
         requests.answered(answer);
     }
 
     void connected(Set<String> members) {
-        mailbox.offer(new RaftEvent.Connected(new TreeSet<>(members)));
+        mailbox.offer(new RaftEvent.ConnectivityChanged(new TreeSet<>(members)));
     }
 
     @Override
     public String toString() {
         return member.id() + " " + core.role() + " term " + core.term() + " leader " + Objects.toString(core.leader())
-                + " log " + core.baseIndex() + ".." + core.lastIndex() + " commit " + core.commit() + " applied "
+                + " log " + core.baseIndex() + ".." + core.lastIndex() + " commit " + core.commitIndex() + " applied "
                 + applier.applied() + " voters " + core.configuration();
     }
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Entry;
 import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,7 @@ final class World {
     private final RaftChecker raft;
     private final TreeMap<String, SimulatedMember> members = new TreeMap<>();
     private final Set<String> ids = new TreeSet<>();
-    private final Configuration founders;
+    private final VoterConfiguration founders;
     private final FabricCallers fabric;
     private final Clients clients;
     private long now;
@@ -40,8 +40,8 @@ final class World {
         for (int i = 0; i < profile.founders(); i++) {
             voters.add("m" + i);
         }
-        founders = Configuration.of(voters);
-        raft = new RaftChecker(Entry.configuration(1, 1, founders));
+        founders = VoterConfiguration.of(voters);
+        raft = new RaftChecker(RaftEntry.configuration(1, 1, founders));
         fabric = new FabricCallers(() -> WorldClock.truth(this), raft::hadOneVoter);
         clients = new Clients(this);
         for (int i = 0; i < profile.members(); i++) {
@@ -55,7 +55,7 @@ final class World {
 
     private SimulatedMember add() {
         String id = "m" + members.size();
-        SimulatedMember member = new SimulatedMember(id, this, founders.has(id), random.nextLong());
+        SimulatedMember member = new SimulatedMember(id, this, founders.contains(id), random.nextLong());
         members.put(id, member);
         ids.add(id);
         network.add(id);
@@ -66,7 +66,7 @@ final class World {
         return profile;
     }
 
-    Configuration founders() {
+    VoterConfiguration founders() {
         return founders;
     }
 
@@ -229,9 +229,9 @@ final class World {
     /** Returns whether these are a majority in every configuration that is or may yet be in force. */
     boolean suffice(Predicate<String> some) {
         for (SimulatedMember member : members.values()) {
-            Configuration voters = member.holding().configuration();
+            VoterConfiguration voters = member.holding().configuration();
             long count = voters.voters().stream().filter(some).count();
-            if (!voters.isEmpty() && count < voters.majority()) {
+            if (!voters.isEmpty() && count < voters.quorumSize()) {
                 return false;
             }
         }

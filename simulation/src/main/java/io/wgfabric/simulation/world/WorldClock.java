@@ -58,8 +58,8 @@ final class WorldClock {
                 leads ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
                 core.leader(),
                 core.term(),
-                core.commit(),
-                core.commit(),
+                core.commitIndex(),
+                core.commitIndex(),
                 core.configuration().voters(),
                 world.ids());
     }

@@ -1,9 +1,9 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.raft.Configuration;
-import io.wgfabric.jgroups.raft.Effects;
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.simulation.machine.Shell;
@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 public final class PowerCut implements Function<long[], String> {
     private static final long DEVICE_BYTES = 32L << 20;
     private static final String OWNER = "power/a";
-    private static final Configuration ALONE = Configuration.of(List.of("a"));
+    private static final VoterConfiguration ALONE = VoterConfiguration.of(List.of("a"));
 
     /** A file system in a file, mounted while this is open. */
     private record Mounted(Path folder) implements AutoCloseable {
@@ -74,11 +74,11 @@ public final class PowerCut implements Function<long[], String> {
         Shell.require("mkfs.ext4", "-q", device.toString());
         try (Mounted disk = Mounted.of(device, folder.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
-            wal.vote(new Effects.HardState(7, "b"));
+            wal.vote(new RaftEffects.HardState(7, "b"));
             String missing = missing(
                     "the vote", folder, left -> "b".equals(left.restored().vote()));
             for (long index = 1; index <= 2 && missing.isEmpty(); index++) {
-                wal.append(List.of(Entry.noop(index, 7)), 0);
+                wal.append(List.of(RaftEntry.noop(index, 7)), 0);
                 int entries = (int) index;
                 missing = missing(
                         "entry " + index,

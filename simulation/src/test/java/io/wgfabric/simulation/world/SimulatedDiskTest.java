@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.raft.Entry;
+import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.Disk;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -63,9 +63,9 @@ class SimulatedDiskTest {
     @Test
     void entryWhoseSyncFailed_isOnTheDiskOnceTheLogWasOpenedAgain() throws IOException {
         WriteAheadLog wal = open();
-        wal.append(List.of(Entry.noop(1, 1)), 0);
+        wal.append(List.of(RaftEntry.noop(1, 1)), 0);
         disk.failIn(2);
-        assertThrows(DiskError.class, () -> wal.append(List.of(Entry.noop(2, 1)), 0));
+        assertThrows(DiskError.class, () -> wal.append(List.of(RaftEntry.noop(2, 1)), 0));
         assertEquals(2, open().restored().entries().size());
         disk.losePower(new SplittableRandom(1));
         assertEquals(2, open().restored().entries().size());

@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of the log after a base, in memory. The base is an index whose term is known; its entry may be in a
- * snapshot only.
+ * The in-memory suffix of the Raft log that follows a base index. The term at the base index is known, but its entry
+ * may exist only in a snapshot.
  */
-final class EntryLog {
+final class InMemoryLog {
     private long baseIndex;
     private long baseTerm;
-    private final ArrayList<Entry> entries = new ArrayList<>();
+    private final ArrayList<RaftEntry> entries = new ArrayList<>();
 
-    EntryLog(long baseIndex, long baseTerm, List<Entry> initial) {
+    InMemoryLog(long baseIndex, long baseTerm, List<RaftEntry> initial) {
         this.baseIndex = baseIndex;
         this.baseTerm = baseTerm;
         initial.forEach(this::append);
@@ -30,8 +30,8 @@ final class EntryLog {
         return entries.isEmpty() ? baseTerm : entries.get(entries.size() - 1).term();
     }
 
-    /** Whether the term at this index is known here: the base and everything after it. */
-    boolean knows(long index) {
+    /** Returns whether the term at this index is known, which holds from the base index to the last index. */
+    boolean hasTerm(long index) {
         return index >= baseIndex && index <= lastIndex();
     }
 
@@ -39,11 +39,11 @@ final class EntryLog {
         return index == baseIndex ? baseTerm : get(index).term();
     }
 
-    Entry get(long index) {
+    RaftEntry get(long index) {
         return entries.get((int) (index - baseIndex - 1));
     }
 
-    void append(Entry entry) {
+    void append(RaftEntry entry) {
         if (entry.index() != lastIndex() + 1) {
             throw new IllegalStateException("entry " + entry.index() + " after " + lastIndex());
         }
@@ -53,23 +53,23 @@ final class EntryLog {
         entries.add(entry);
     }
 
-    /** Drops this index and all after it. */
+    /** Removes the entries at and after this index. */
     void truncateFrom(long index) {
         entries.subList((int) (index - baseIndex - 1), entries.size()).clear();
     }
 
-    /** The lowest index after which the entries weigh no more than this. */
-    long before(long bytes) {
-        long left = bytes;
+    /** Returns the lowest index such that the entries after it total at most this many bytes. */
+    long indexRetaining(long bytes) {
+        long remaining = bytes;
         long index = lastIndex();
-        while (index > baseIndex && left >= get(index).weight()) {
-            left -= get(index).weight();
+        while (index > baseIndex && remaining >= get(index).sizeBytes()) {
+            remaining -= get(index).sizeBytes();
             index--;
         }
         return index;
     }
 
-    /** Makes this index the base; what is at or before it goes. */
+    /** Discards the entries up to and including this index, which becomes the base. */
     void compactTo(long index) {
         if (index <= baseIndex) {
             return;
@@ -79,30 +79,30 @@ final class EntryLog {
         baseIndex = index;
     }
 
-    /** Forgets all, and goes on after a snapshot. */
+    /** Discards all entries and continues after a snapshot with this index and term. */
     void reset(long index, long term) {
         entries.clear();
         baseIndex = index;
         baseTerm = term;
     }
 
-    /** The entries from an index, up to both limits, but at least one if there is one. */
-    List<Entry> from(long index, int maxEntries, long maxBytes) {
-        List<Entry> found = new ArrayList<>();
+    /** Returns the entries starting at an index, within both limits, but at least one if any exists. */
+    List<RaftEntry> slice(long index, int maxEntries, long maxBytes) {
+        List<RaftEntry> result = new ArrayList<>();
         long bytes = 0;
-        for (long i = index; i <= lastIndex() && found.size() < maxEntries; i++) {
-            Entry entry = get(i);
-            bytes += entry.weight();
-            if (bytes > maxBytes && !found.isEmpty()) {
+        for (long i = index; i <= lastIndex() && result.size() < maxEntries; i++) {
+            RaftEntry entry = get(i);
+            bytes += entry.sizeBytes();
+            if (bytes > maxBytes && !result.isEmpty()) {
                 break;
             }
-            found.add(entry);
+            result.add(entry);
         }
-        return found;
+        return result;
     }
 
-    /** A copy of from..to, both included. */
-    List<Entry> range(long from, long to) {
+    /** Returns a copy of the entries from {@code from} to {@code to}, inclusive. */
+    List<RaftEntry> range(long from, long to) {
         if (from > to) {
             return List.of();
         }

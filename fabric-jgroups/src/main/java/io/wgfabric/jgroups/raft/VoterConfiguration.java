@@ -8,36 +8,36 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A configuration is the set of voters. Everyone else who is connected is a learner. Immutable.
+ * An immutable Raft configuration: the set of voters. Any other connected member is a learner.
  *
- * <p>A quorum is always counted from this list, never from a number kept beside it and never from a view.
+ * <p>Quorums are always computed from this set, never from a cached count or a JGroups view.
  */
-public final class Configuration {
-    /** The most voters that a configuration may have. */
+public final class VoterConfiguration {
+    /** The maximum number of voters in a configuration. */
     public static final int MAX_VOTERS = 64;
 
-    /** The configuration of a member that has not been told of any. */
-    public static final Configuration NONE = new Configuration(new TreeSet<>());
+    /** The empty configuration of a member that has not received one yet. */
+    public static final VoterConfiguration NONE = new VoterConfiguration(new TreeSet<>());
 
     private static final int VERSION = 1;
     private final SortedSet<String> voters;
 
-    private Configuration(SortedSet<String> voters) {
+    private VoterConfiguration(SortedSet<String> voters) {
         this.voters = Collections.unmodifiableSortedSet(voters);
     }
 
-    public static Configuration of(Collection<String> voters) {
+    public static VoterConfiguration of(Collection<String> voters) {
         if (voters.size() > MAX_VOTERS) {
             throw new IllegalArgumentException("at most " + MAX_VOTERS + " voters");
         }
-        return new Configuration(new TreeSet<>(voters));
+        return new VoterConfiguration(new TreeSet<>(voters));
     }
 
     public SortedSet<String> voters() {
         return voters;
     }
 
-    public boolean has(String id) {
+    public boolean contains(String id) {
         return voters.contains(id);
     }
 
@@ -45,35 +45,38 @@ public final class Configuration {
         return voters.isEmpty();
     }
 
-    /** Returns how many voters make a quorum; a quorum is unreachable when there are none. */
-    public int majority() {
+    /** Returns the number of voters that form a quorum. An empty configuration can never reach one. */
+    public int quorumSize() {
         return voters.size() / 2 + 1;
     }
 
-    /** Whether these members hold a majority of the voters. Members that are no voters do not count. */
-    public boolean hasMajority(Collection<String> members) {
+    /** Returns whether these members include a majority of the voters. Non-voters are ignored. */
+    public boolean hasQuorum(Collection<String> members) {
         int count = 0;
         for (String voter : voters) {
             if (members.contains(voter)) {
                 count++;
             }
         }
-        return count >= majority();
+        return count >= quorumSize();
     }
 
-    public Configuration with(String id) {
-        TreeSet<String> changed = new TreeSet<>(voters);
-        changed.add(id);
-        return of(changed);
+    public VoterConfiguration with(String id) {
+        TreeSet<String> updated = new TreeSet<>(voters);
+        updated.add(id);
+        return of(updated);
     }
 
-    public Configuration without(String id) {
-        TreeSet<String> changed = new TreeSet<>(voters);
-        changed.remove(id);
-        return new Configuration(changed);
+    public VoterConfiguration without(String id) {
+        TreeSet<String> updated = new TreeSet<>(voters);
+        updated.remove(id);
+        return new VoterConfiguration(updated);
     }
 
-    /** Returns the voters as bytes: version (1 byte), count (1 byte), then per voter a length (2 bytes) and UTF-8. */
+    /**
+     * Encodes the configuration: version (1 byte), count (1 byte), then a length (2 bytes) and a UTF-8 ID for each
+     * voter.
+     */
     public byte[] encode() {
         int size = 2;
         for (String voter : voters) {
@@ -88,8 +91,8 @@ public final class Configuration {
         return out.array();
     }
 
-    /** Reads what {@link #encode} wrote. Throws an unchecked exception on anything else. */
-    public static Configuration decode(byte[] bytes) {
+    /** Decodes the output of {@link #encode}. Throws an unchecked exception for malformed input. */
+    public static VoterConfiguration decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int version = in.get();
         if (version != VERSION) {
@@ -107,7 +110,7 @@ public final class Configuration {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Configuration that && voters.equals(that.voters);
+        return other instanceof VoterConfiguration that && voters.equals(that.voters);
     }
 
     @Override

@@ -1,0 +1,96 @@
+package io.wgfabric.jgroups.raft;
+
+import java.util.ArrayDeque;
+
+/** The leader's view of one follower's replication progress, including the requests in flight. */
+final class FollowerProgress {
+
+    enum State {
+        /** The leader sends one request at a time until it finds where the logs match. */
+        PROBE,
+        /** The leader pipelines requests (dissertation section 10.2.1). */
+        REPLICATE,
+        /** The leader sends a snapshot, because the entries that the follower needs have been compacted. */
+        SNAPSHOT
+    }
+
+    final String id;
+    State state = State.PROBE;
+    /** The highest index known to be persisted on the follower and to match the leader's log. */
+    long matchIndex;
+    /** The index of the next entry to send. */
+    long nextIndex;
+
+    boolean probeSent;
+    boolean heartbeatDue = true;
+    /** The time of the follower's last response. */
+    long lastContact;
+    /** The time at which the follower last confirmed a round. A voter on probation responds without confirming. */
+    long confirmedAt;
+    /** The latest heartbeat round that the follower has confirmed. */
+    long confirmedRound;
+    /** The highest commit index sent to the follower that it could use. */
+    long sentCommit;
+    /** The index that the follower is waiting for; it is notified as soon as that index commits. */
+    long awaitedIndex;
+
+    /** The index of the last no-op appended to readmit the follower after it lost its disk. */
+    long readmitIndex;
+
+    SnapshotMeta snapshot = SnapshotMeta.NONE;
+    long chunkOffset;
+    long chunkSentAt;
+    /** The time in milliseconds after which an unacknowledged chunk is resent. */
+    long chunkTimeout;
+
+    boolean chunkOutstanding;
+
+    private final ArrayDeque<Long> inflight = new ArrayDeque<>();
+
+    FollowerProgress(String id, long nextIndex, long now) {
+        this.id = id;
+        this.nextIndex = nextIndex;
+        this.lastContact = now;
+        this.confirmedAt = now;
+    }
+
+    int inflight() {
+        return inflight.size();
+    }
+
+    void onEntriesSent(long lastIndex) {
+        nextIndex = lastIndex + 1;
+        inflight.add(lastIndex);
+    }
+
+    void acknowledge(long index) {
+        matchIndex = Math.max(matchIndex, index);
+        nextIndex = Math.max(nextIndex, matchIndex + 1);
+        while (!inflight.isEmpty() && inflight.peekFirst() <= index) {
+            inflight.removeFirst();
+        }
+    }
+
+    void becomeProbe(long from) {
+        state = State.PROBE;
+        nextIndex = Math.max(matchIndex + 1, from);
+        probeSent = false;
+        inflight.clear();
+    }
+
+    void becomeReplicate() {
+        state = State.REPLICATE;
+        nextIndex = matchIndex + 1;
+        probeSent = false;
+        inflight.clear();
+    }
+
+    void becomeSnapshot(SnapshotMeta meta, long timeoutMillis) {
+        state = State.SNAPSHOT;
+        snapshot = meta;
+        chunkOffset = 0;
+        chunkTimeout = timeoutMillis;
+        chunkOutstanding = false;
+        inflight.clear();
+    }
+}

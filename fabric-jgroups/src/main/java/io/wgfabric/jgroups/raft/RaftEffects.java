@@ -1,0 +1,148 @@
+package io.wgfabric.jgroups.raft;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The output of one step of the Raft core, which the caller must execute in order. The order is: install the snapshot,
+ * persist term and vote, send the {@link #earlyMessages} messages, append and sync the entries, send {@link #messages}
+ * and snapshot chunks, apply committed entries, deliver query results. None of {@code messages} may be sent before the
+ * writes are durable.
+ */
+public final class RaftEffects {
+
+    /** A Raft message and its recipient. */
+    public record OutboundMessage(String to, RaftMessage message) {}
+
+    /**
+     * A chunk of the {@link #pinnedSnapshot} snapshot to read from disk and send as a
+     * {@link RaftMessage.SnapshotRequest}.
+     */
+    public record SnapshotChunk(String to, long term, long round, SnapshotMeta meta, long size, long offset) {}
+
+    /**
+     * The term, vote and probation flag of a member, which are persisted atomically.
+     *
+     * @param probation whether the member started with an empty disk and may not vote yet
+     */
+    public record HardState(long term, @Nullable String vote, boolean probation) {
+        public HardState(long term, @Nullable String vote) {
+            this(term, vote, false);
+        }
+    }
+
+    /** A snapshot received from the leader, which replaces the log and the applied state. */
+    @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
+    public record SnapshotInstall(SnapshotMeta meta, byte[] data, boolean keepsLog) {}
+
+    /** A proposal that the core rejected; this event will never append its command. */
+    public record RejectedProposal(RaftEvent.Proposal proposal, RejectReason reason) {}
+
+    /** The result of a {@link RaftEvent.MembershipChange} or {@link RaftEvent.ReadIndexRequest}. */
+    public record QueryResult(Object token, @Nullable RejectReason rejectReason, long index) {}
+
+    /** The reason why the core rejected a request. The codes are part of the wire format and must not change. */
+    public enum RejectReason {
+        NOT_LEADER(1),
+        /**
+         * The leader has not yet committed an entry in its term, or a membership change or leadership transfer is in
+         * progress.
+         */
+        BUSY(2),
+        /** The learner has not caught up or is not connected. */
+        NOT_READY(3),
+        /** The last voter cannot be removed. */
+        LAST_VOTER(4),
+        /** The leader cannot remove itself; it must transfer leadership first. */
+        IS_LEADER(5);
+
+        private final int code;
+
+        RejectReason(int code) {
+            this.code = code;
+        }
+
+        /** Returns the wire code, which is positive. */
+        public int code() {
+            return code;
+        }
+    }
+
+    private @Nullable HardState hardState;
+    private @Nullable SnapshotInstall install;
+    private final List<OutboundMessage> earlyMessages = new ArrayList<>();
+    private List<RaftEntry> entries = List.of();
+    private final List<OutboundMessage> messages = new ArrayList<>();
+    private final List<SnapshotChunk> chunks = new ArrayList<>();
+    private @Nullable SnapshotMeta pinnedSnapshot;
+    private final List<RaftEntry> committed = new ArrayList<>();
+    private final List<RejectedProposal> rejectedProposals = new ArrayList<>();
+    private final List<QueryResult> queryResults = new ArrayList<>();
+
+    public @Nullable HardState hardState() {
+        return hardState;
+    }
+
+    public @Nullable SnapshotInstall install() {
+        return install;
+    }
+
+    /**
+     * Returns the leader's append requests. They may be sent in parallel with its own log write (section 10.2.1), once
+     * term and vote are persisted.
+     */
+    public List<OutboundMessage> earlyMessages() {
+        return earlyMessages;
+    }
+
+    /** Returns the entries to append. They replace any existing entries at or after the index of the first one. */
+    public List<RaftEntry> entries() {
+        return entries;
+    }
+
+    public List<OutboundMessage> messages() {
+        return messages;
+    }
+
+    public List<SnapshotChunk> chunks() {
+        return chunks;
+    }
+
+    /**
+     * Returns the snapshot being sent, or null. It must be pinned before {@link #chunks} are read, so that it stays on
+     * disk alongside the latest one.
+     */
+    public @Nullable SnapshotMeta pinnedSnapshot() {
+        return pinnedSnapshot;
+    }
+
+    /** Returns the committed entries to apply, in order. Indexes are contiguous except after an installed snapshot. */
+    public List<RaftEntry> committed() {
+        return committed;
+    }
+
+    public List<RejectedProposal> rejectedProposals() {
+        return rejectedProposals;
+    }
+
+    public List<QueryResult> queryResults() {
+        return queryResults;
+    }
+
+    void hardState(HardState state) {
+        hardState = state;
+    }
+
+    void pinnedSnapshot(@Nullable SnapshotMeta value) {
+        pinnedSnapshot = value;
+    }
+
+    void install(SnapshotInstall value) {
+        install = value;
+    }
+
+    void entries(List<RaftEntry> value) {
+        entries = value;
+    }
+}

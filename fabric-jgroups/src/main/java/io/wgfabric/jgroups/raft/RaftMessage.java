@@ -1,0 +1,73 @@
+package io.wgfabric.jgroups.raft;
+
+import java.util.List;
+
+/** A Raft protocol message between two members. Every message carries the sender's term (dissertation figure 3.1). */
+public sealed interface RaftMessage {
+
+    long term();
+
+    /**
+     * Requests a vote or, if {@code pre} is set, a pre-vote (section 9.6).
+     *
+     * @param term the candidate's term; for a pre-vote, the term in which it would campaign
+     * @param transfer whether the leader requested this election, which overrides its lease (section 4.2.3)
+     */
+    record VoteRequest(long term, boolean pre, boolean transfer, long lastIndex, long lastTerm)
+            implements RaftMessage {}
+
+    /**
+     * The response to a {@link VoteRequest}.
+     *
+     * @param term the voter's term; for a granted pre-vote, the requested term
+     */
+    record VoteResponse(long term, boolean pre, boolean granted) implements RaftMessage {}
+
+    /**
+     * Replicates log entries (AppendEntries); without entries it is a heartbeat.
+     *
+     * @param round the heartbeat round, which the response echoes to confirm leadership for reads (section 6.4)
+     * @param previousIndex the index before the first entry
+     * @param commit the leader's commit index
+     */
+    record AppendRequest(
+            long term, long round, long previousIndex, long previousTerm, long commit, List<RaftEntry> entries)
+            implements RaftMessage {}
+
+    /**
+     * The response to an {@link AppendRequest}.
+     *
+     * @param index on success, the last index that the request verified (previous index plus entry count), never the
+     *     end of the log; on rejection, the {@code previousIndex} that did not match
+     * @param hint on rejection, the last index at which the logs may match (end of section 3.5)
+     */
+    record AppendResponse(long term, long round, boolean success, long index, long hint) implements RaftMessage {}
+
+    /**
+     * Carries one chunk of a snapshot (InstallSnapshot, section 5.1).
+     *
+     * @param size the total snapshot size in bytes
+     * @param checksum the CRC32C of the entire snapshot, as written by the sender
+     * @param offset the position of this chunk in the snapshot
+     */
+    @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
+    record SnapshotRequest(long term, long round, SnapshotMeta meta, long size, int checksum, long offset, byte[] data)
+            implements RaftMessage {}
+
+    /**
+     * The response to any {@link SnapshotRequest} except the final one.
+     *
+     * @param index the snapshot index
+     * @param offset the offset of the next expected chunk
+     */
+    record SnapshotResponse(long term, long round, long index, long offset) implements RaftMessage {}
+
+    /**
+     * Requests a no-op entry from the leader on behalf of a voter that restarted with an empty disk. The entry carries
+     * the token as its origin, so that the voter can observe a commit that happened after its data loss.
+     */
+    record ReadmitRequest(long term, long token) implements RaftMessage {}
+
+    /** Instructs an up-to-date voter to start an election immediately (section 3.10). */
+    record TimeoutNow(long term) implements RaftMessage {}
+}

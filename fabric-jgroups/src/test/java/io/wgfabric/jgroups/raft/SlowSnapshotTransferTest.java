@@ -1,0 +1,80 @@
+package io.wgfabric.jgroups.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests snapshot transfer over links so slow that a transfer takes much longer than the interval between snapshots. */
+class SlowSnapshotTransferTest {
+
+    /**
+     * Returns a cluster that commits 50 commands and takes one 50 KB snapshot per second. A slow link carries 10 KB per
+     * second.
+     */
+    private static InMemoryRaftCluster busyCluster(long seed) {
+        InMemoryRaftCluster cluster = new InMemoryRaftCluster(3, RaftSettings.defaults(), 10, seed);
+        cluster.takeSnapshots(50, 50_000);
+        cluster.run(5_000);
+        return cluster;
+    }
+
+    private static long lag(InMemoryRaftCluster cluster, String id) {
+        return cluster.core(cluster.leader()).commitIndex() - cluster.core(id).commitIndex();
+    }
+
+    @Test
+    void staggeredNewMembersCatchUpOverSlowLinks() {
+        InMemoryRaftCluster cluster = busyCluster(1);
+        for (String id : List.of("x", "y")) {
+            cluster.startEmpty(id);
+            cluster.limitBandwidth(id, 10);
+            cluster.run(2_000);
+            assertEquals(0, cluster.core(id).commitIndex(), "this line is not slow");
+        }
+        cluster.run(10_000);
+        for (String id : List.of("x", "y")) {
+            assertTrue(lag(cluster, id) < 20, id + " lacks " + lag(cluster, id) + " entries");
+        }
+    }
+
+    /**
+     * Unacknowledged chunks are resent with backoff, so that they do not congest a slow link; a reconnect must reset
+     * it.
+     */
+    @Test
+    void reconnectedMemberReceivesSnapshotWithoutBackoff() {
+        InMemoryRaftCluster cluster = busyCluster(3);
+        String isolated = cluster.leader().equals("a") ? "b" : "a";
+        cluster.isolate(isolated);
+        cluster.run(10_000);
+        // Stop taking snapshots, because a newer one would restart the transfer immediately.
+        cluster.takeSnapshots(Long.MAX_VALUE, 50_000);
+        cluster.run(60_000);
+        assertTrue(
+                cluster.core(cluster.leader()).baseIndex()
+                        > cluster.core(isolated).lastIndex(),
+                "it needs no snapshot");
+        cluster.reconnect();
+        cluster.run(2_000);
+        assertTrue(lag(cluster, isolated) < 20, isolated + " lacks " + lag(cluster, isolated) + " entries");
+    }
+
+    @Test
+    void leaderReleasesEntriesRetainedForDeadMember() {
+        InMemoryRaftCluster cluster = busyCluster(2);
+        cluster.startEmpty("x");
+        cluster.limitBandwidth("x", 10);
+        cluster.run(3_000);
+        RaftCore leader = cluster.core(cluster.leader());
+        long base = leader.baseIndex();
+        cluster.kill("x");
+        cluster.run(3_000);
+        assertEquals(base, leader.baseIndex(), "it may come back");
+        cluster.run(110 * RaftSettings.defaults().electionMillis());
+        assertTrue(
+                leader.lastIndex() - leader.baseIndex() <= 110,
+                "the log has " + leader.baseIndex() + ".." + leader.lastIndex());
+    }
+}
