@@ -17,27 +17,27 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log and its snapshots share a disk, and the log needs it more. */
+/** Tests that snapshots do not use up the disk space that the log needs. */
 @Tag("host")
 class FullDiskTest {
-    private static final SnapshotMeta FIRST = new SnapshotMeta(1, 1, VoterConfiguration.of(List.of("a")));
+    private static final SnapshotMeta SNAPSHOT = new SnapshotMeta(1, 1, VoterConfiguration.of(List.of("a")));
 
     @Test
-    void snapshotLeavesTheLogItsRoom(@TempDir Path directory) throws IOException {
-        try (SmallDisk disk = SmallDisk.mount(directory);
+    void snapshotWriteLeavesSpaceForLog(@TempDir Path directory) throws IOException {
+        try (SmallTmpfs disk = SmallTmpfs.mount(directory);
                 WriteAheadLog wal = WriteAheadLog.open(directory, "a")) {
             wal.append(List.of(RaftEntry.noop(1, 1)), 0);
             byte[] large = new byte[300 << 10];
-            IOException refused =
-                    assertThrows(IOException.class, () -> wal.snapshots().write(FIRST, large));
-            assertTrue(String.valueOf(refused.getMessage()).contains("more than half"), refused.getMessage());
+            IOException failure =
+                    assertThrows(IOException.class, () -> wal.snapshots().write(SNAPSHOT, large));
+            assertTrue(String.valueOf(failure.getMessage()).contains("more than half"), failure.getMessage());
             assertNull(wal.snapshots().newest());
             wal.append(List.of(RaftEntry.noop(2, 1)), 0);
 
             disk.fill();
-            assertThrows(IOException.class, () -> wal.snapshots().write(FIRST, new byte[5000]));
+            assertThrows(IOException.class, () -> wal.snapshots().write(SNAPSHOT, new byte[5000]));
             disk.free();
-            wal.snapshots().write(FIRST, new byte[5000]);
+            wal.snapshots().write(SNAPSHOT, new byte[5000]);
             assertNotNull(wal.snapshots().newest());
             wal.append(List.of(RaftEntry.noop(3, 1)), 0);
             assertEquals(3, wal.restored().entries().size());

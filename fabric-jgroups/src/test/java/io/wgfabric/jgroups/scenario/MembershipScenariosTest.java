@@ -4,126 +4,131 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.Post.Kind;
+import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
-/** Changes of the voters. Sections are those of Ongaro's dissertation. */
-class MembershipScenariosTest extends Scenarios {
+/** Tests membership change scenarios. Section numbers refer to Ongaro's dissertation. */
+class MembershipScenariosTest extends ScenarioTestBase {
 
-    /** A removed member counts for nothing after its removal, whatever it has acknowledged: section 4.1. */
+    /** A removed member does not count toward a quorum, regardless of what it has acknowledged (section 4.1). */
     @Test
-    void s14_aRemovedMembersAcknowledgement_doesNotCount() {
-        e().found("A", "B", "C", "D", "E");
-        e().hold(ANYONE, "A", Kind.ANSWER);
-        e().change("A", "E", false);
-        e().deliver();
-        e().hold("A", "B", Kind.APPEND);
-        e().hold("A", "C", Kind.APPEND);
-        Request later = e().propose("A", "later");
-        e().deliver();
-        e().release("E", "A", Kind.ANSWER);
-        e().release("B", "A", Kind.ANSWER);
-        e().release("D", "A", Kind.ANSWER);
-        e().crash("E");
-        assertFalse(e().member("A").voters().contains("E"));
-        e().verify();
+    void s14_acknowledgmentFromRemovedMemberDoesNotCount() {
+        cluster().bootstrap("A", "B", "C", "D", "E");
+        cluster().hold(ANY, "A", MessageType.RESPONSE);
+        cluster().changeMembership("A", "E", false);
+        cluster().deliver();
+        cluster().hold("A", "B", MessageType.APPEND);
+        cluster().hold("A", "C", MessageType.APPEND);
+        ClientRequest later = cluster().propose("A", "later");
+        cluster().deliver();
+        cluster().release("E", "A", MessageType.RESPONSE);
+        cluster().release("B", "A", MessageType.RESPONSE);
+        cluster().release("D", "A", MessageType.RESPONSE);
+        cluster().crash("E");
+        assertFalse(cluster().member("A").voters().contains("E"));
+        cluster().verify();
         assertTrue(later.isAcknowledged());
     }
 
     /**
-     * One change at a time: a leader waits until the last one, and an entry of its term, are committed: section 4.1.
+     * Changes happen one at a time: a leader waits until the previous change and an entry of its own term are committed
+     * (section 4.1).
      */
     @Test
-    void s15_aNewLeaderFinishesAnAdditionBeforeItRemoves() {
-        e().found("A", "B", "C");
-        e().start("D");
-        e().write("for D");
-        e().pass(2200);
-        e().hold("A", "D", Kind.APPEND);
-        e().hold(ANYONE, "A", Kind.ANSWER);
-        e().change("A", "D", true);
-        e().deliver();
-        e().crash("A");
-        e().letPass();
-        e().lose(ANYONE, ANYONE);
-        assertEquals("B", e().elect("B", "C", "D"));
-        e().change("B", "A", false);
-        e().deliver();
-        e().hold("B", "C", Kind.APPEND);
-        e().within(() -> !e().member("B").voters().contains("A")
-                || e().change("B", "A", false).isAcknowledged());
-        Request one = e().propose("B", "one");
-        e().pass(2200);
-        assertTrue(one.isAcknowledged());
-        e().isolate("B", "D");
-        e().restart("A");
-        String other = e().elect("A", "C");
-        if (other != null) {
-            e().propose(other, "two");
+    void s15_newLeaderCommitsPendingAdditionBeforeRemoval() {
+        cluster().bootstrap("A", "B", "C");
+        cluster().start("D");
+        cluster().write("for D");
+        cluster().advance(2200);
+        cluster().hold("A", "D", MessageType.APPEND);
+        cluster().hold(ANY, "A", MessageType.RESPONSE);
+        cluster().changeMembership("A", "D", true);
+        cluster().deliver();
+        cluster().crash("A");
+        cluster().stopHolding();
+        cluster().dropHeld(ANY, ANY);
+        assertEquals("B", cluster().elect("B", "C", "D"));
+        cluster().changeMembership("B", "A", false);
+        cluster().deliver();
+        cluster().hold("B", "C", MessageType.APPEND);
+        cluster()
+                .runUntil(() -> !cluster().member("B").voters().contains("A")
+                        || cluster().changeMembership("B", "A", false).isAcknowledged());
+        ClientRequest write = cluster().propose("B", "one");
+        cluster().advance(2200);
+        assertTrue(write.isAcknowledged());
+        cluster().isolate("B", "D");
+        cluster().restart("A");
+        String otherLeader = cluster().elect("A", "C");
+        if (otherLeader != null) {
+            cluster().propose(otherLeader, "two");
         }
-        e().pass(2200);
-        e().verify();
+        cluster().advance(2200);
+        cluster().verify();
     }
 
     /**
-     * D has the newest log and by that log no vote; A cannot be elected without D, and B lacks what A has. So D leads
-     * for a moment. Section 4.2.2 has the like for a leader that is being removed.
+     * D has the most recent log but is not a voter according to it. A cannot be elected without D, and B lacks entries
+     * that A has, so D must lead briefly. Section 4.2.2 describes the same for a leader that is being removed.
      */
     @Test
-    void aNewMemberWithTheNewestLog_leadsTheOthersOn() {
-        e().found("A", "B", "C");
-        e().start("D");
-        e().write("before");
-        e().pass(2200);
-        e().hold("A", ANYONE);
-        e().change("A", "D", true);
-        e().deliver();
-        e().lose("A", ANYONE);
-        e().hold("C", "B", Kind.APPEND);
-        assertEquals("C", e().elect("C", "B"));
-        e().isolate("C", "D");
-        e().pass(100);
-        e().crash("C");
-        e().letPass();
-        e().heal();
-        e().pass(2200);
-        e().mustProgress("without C");
-        e().verify();
+    void newMemberWithMostRecentLogUnblocksElection() {
+        cluster().bootstrap("A", "B", "C");
+        cluster().start("D");
+        cluster().write("before");
+        cluster().advance(2200);
+        cluster().hold("A", ANY);
+        cluster().changeMembership("A", "D", true);
+        cluster().deliver();
+        cluster().dropHeld("A", ANY);
+        cluster().hold("C", "B", MessageType.APPEND);
+        assertEquals("C", cluster().elect("C", "B"));
+        cluster().isolate("C", "D");
+        cluster().advance(100);
+        cluster().crash("C");
+        cluster().stopHolding();
+        cluster().heal();
+        cluster().advance(2200);
+        cluster().expectProgress("without C");
+        cluster().verify();
     }
 
-    /** A leader that is to go hands over first, and stops when the rest know that it is gone: sections 3.10, 4.2.2. */
+    /**
+     * A departing leader transfers leadership first, and stops once the others know of its removal (sections 3.10 and
+     * 4.2.2).
+     */
     @Test
-    void s16_aLeaderThatRemovesItselfAndStops_leavesAClusterThatGoesOn() {
-        e().found("A", "B", "C");
+    void s16_clusterStaysAvailableAfterLeaderRemovesItself() {
+        cluster().bootstrap("A", "B", "C");
         leaveAndStop("A");
-        e().elect("B", "C");
-        e().mustProgress("by two");
-        e().pass(2200);
-        String leader = e().leader();
+        cluster().elect("B", "C");
+        cluster().expectProgress("by two");
+        cluster().advance(2200);
+        String leader = cluster().leader();
         assertTrue(leader != null);
         leaveAndStop(leader);
-        e().mustProgress("by one");
-        e().verify();
+        cluster().expectProgress("by one");
+        cluster().verify();
     }
 
     private void leaveAndStop(String id) {
-        Request left = e().leave(id);
-        assertTrue(left.isAcknowledged(), left.toString());
-        e().crash(id);
+        ClientRequest request = cluster().leave(id);
+        assertTrue(request.isAcknowledged(), request.toString());
+        cluster().crash(id);
     }
 
-    /** A learner is filled while the leader is busy, not only when it is idle: section 4.2.1. */
+    /** A learner must catch up while the leader is busy, not only when it is idle (section 4.2.1). */
     @Test
-    void t06_aLearnerCatchesUpUnderLoad() {
-        e().found("A");
-        e().write("one");
-        e().write("two");
-        e().start("B");
+    void t06_learnerCatchesUpUnderLoad() {
+        cluster().bootstrap("A");
+        cluster().write("one");
+        cluster().write("two");
+        cluster().start("B");
         for (int i = 0; i < 100; i++) {
-            e().propose("A", "load " + i);
-            e().pass(100);
+            cluster().propose("A", "load " + i);
+            cluster().advance(100);
         }
-        e().mustFollow("B");
-        e().verify();
+        cluster().expectReplicating("B");
+        cluster().verify();
     }
 }

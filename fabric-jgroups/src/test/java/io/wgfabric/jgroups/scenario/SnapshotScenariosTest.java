@@ -2,109 +2,114 @@ package io.wgfabric.jgroups.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.Post.Kind;
+import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots and what is left of the log after them. Sections are those of Ongaro's dissertation. */
-class SnapshotScenariosTest extends Scenarios {
+/** Tests snapshot and log compaction scenarios. Section numbers refer to Ongaro's dissertation. */
+class SnapshotScenariosTest extends ScenarioTestBase {
 
-    /** A leader that does not know the term before its first entry sends the snapshot, and guesses nothing: 5.1. */
+    /**
+     * A leader that does not know the term before its first entry sends a snapshot instead of guessing (section 5.1).
+     */
     @Test
-    void s11_aLogThatBeginsWhereAFollowerGoesOn_deletesNothingOfTheFollowers() {
-        e().found("A", "B", "C");
-        e().hold(ANYONE, "A", Kind.ANSWER);
-        Request one = e().propose("A", "one");
-        Request two = e().propose("A", "two");
-        e().deliver();
-        e().release(ANYONE, "A", Kind.ANSWER);
-        e().letPass();
-        e().hold("A", "B", Kind.APPEND);
-        Request three = e().propose("A", "three");
-        e().deliver();
+    void s11_leaderCompactionDoesNotTruncateFollowerLog() {
+        cluster().bootstrap("A", "B", "C");
+        cluster().hold(ANY, "A", MessageType.RESPONSE);
+        ClientRequest one = cluster().propose("A", "one");
+        ClientRequest two = cluster().propose("A", "two");
+        cluster().deliver();
+        cluster().release(ANY, "A", MessageType.RESPONSE);
+        cluster().stopHolding();
+        cluster().hold("A", "B", MessageType.APPEND);
+        ClientRequest three = cluster().propose("A", "three");
+        cluster().deliver();
         assertTrue(one.isAcknowledged() && two.isAcknowledged() && three.isAcknowledged());
-        e().letPass();
-        e().lose("A", "B");
-        e().member("A").snapshot();
-        e().hold("A", "B", Kind.SNAPSHOT);
-        e().pass(2500);
-        e().mustHold("B", one, two);
-        e().crash("A");
-        e().letPass();
-        e().lose(ANYONE, ANYONE);
-        e().elect("B", "C");
-        e().verify();
+        cluster().stopHolding();
+        cluster().dropHeld("A", "B");
+        cluster().member("A").snapshot();
+        cluster().hold("A", "B", MessageType.SNAPSHOT);
+        cluster().advance(2500);
+        cluster().expectStored("B", one, two);
+        cluster().crash("A");
+        cluster().stopHolding();
+        cluster().dropHeld(ANY, ANY);
+        cluster().elect("B", "C");
+        cluster().verify();
     }
 
-    /** A snapshot at or below the commit index is ignored, however late it comes: section 5.1. */
+    /** A snapshot at or below the commit index is ignored, however late it arrives (section 5.1). */
     @Test
-    void s12_aSecondSnapshotInFlight_takesNothingBack() {
-        e().found("A", "B", "C");
-        e().isolate("B");
-        e().pass(100);
-        e().write("one");
-        e().member("A").snapshot();
-        e().pass(100);
-        e().heal();
-        e().isolate("C");
-        e().hold("A", "B", Kind.SNAPSHOT);
-        e().pass(3500);
-        e().releaseFirst("A", "B", Kind.SNAPSHOT);
-        e().letPass();
-        e().deliver();
-        Request two = e().propose("A", "two");
-        e().pass(200);
+    void s12_delayedDuplicateSnapshotDoesNotRollBackState() {
+        cluster().bootstrap("A", "B", "C");
+        cluster().isolate("B");
+        cluster().advance(100);
+        cluster().write("one");
+        cluster().member("A").snapshot();
+        cluster().advance(100);
+        cluster().heal();
+        cluster().isolate("C");
+        cluster().hold("A", "B", MessageType.SNAPSHOT);
+        cluster().advance(3500);
+        cluster().releaseFirst("A", "B", MessageType.SNAPSHOT);
+        cluster().stopHolding();
+        cluster().deliver();
+        ClientRequest two = cluster().propose("A", "two");
+        cluster().advance(200);
         assertTrue(two.isAcknowledged());
-        e().release("A", "B", Kind.SNAPSHOT);
-        e().crash("A");
-        e().heal();
-        e().elect("B", "C");
-        e().verify();
+        cluster().release("A", "B", MessageType.SNAPSHOT);
+        cluster().crash("A");
+        cluster().heal();
+        cluster().elect("B", "C");
+        cluster().verify();
     }
 
-    /** State and log fit together whatever change of the disk a kill interrupts; the snapshot wins: section 5.1. */
+    /**
+     * State and log stay consistent whichever disk write a crash interrupts; the snapshot takes precedence (section
+     * 5.1).
+     */
     @Test
-    void s13_aKillAtAnyStepOfAnInstallation_leavesOneStateOrTheOther() {
+    void s13_snapshotInstallIsAtomicAcrossCrashes() {
         int operation = 0;
         boolean crashed = true;
         for (; crashed && operation < 40; operation++) {
-            again(operation);
-            e().found("A", "B", "C");
-            e().write("one");
-            e().pass(2200);
-            e().isolate("C");
-            e().write("two");
-            e().write("three");
-            e().member("A").snapshot();
-            e().heal();
-            e().member("C").crashAt(operation);
-            e().pass(2500);
-            crashed = !e().isUp("C");
+            resetCluster(operation);
+            cluster().bootstrap("A", "B", "C");
+            cluster().write("one");
+            cluster().advance(2200);
+            cluster().isolate("C");
+            cluster().write("two");
+            cluster().write("three");
+            cluster().member("A").snapshot();
+            cluster().heal();
+            cluster().member("C").crashAt(operation);
+            cluster().advance(2500);
+            crashed = !cluster().isUp("C");
             if (crashed) {
-                e().restart("C");
+                cluster().restart("C");
             }
-            e().verify();
+            cluster().verify();
         }
         assertTrue(operation > 3 && !crashed, operation + " operations");
     }
 
-    /** A member that was filled by a snapshot has it, and what came after it, when it starts again: section 5.1. */
+    /** A member that caught up from a snapshot still has it, and the later entries, after a restart (section 5.1). */
     @Test
-    void t02_membersThatWereFilledByASnapshot_haveTheirLogAfterARestart() {
-        e().found("A");
-        e().write("one");
-        e().write("two");
-        e().write("three");
-        e().member("A").snapshot();
-        e().join("B");
-        e().join("C");
-        e().write("four");
-        e().pass(2200);
-        e().crash("A");
-        e().crash("B");
-        e().crash("C");
-        e().restart("B");
-        e().restart("C");
-        e().elect("B", "C");
-        e().verify();
+    void t02_entriesAfterInstalledSnapshotSurviveRestart() {
+        cluster().bootstrap("A");
+        cluster().write("one");
+        cluster().write("two");
+        cluster().write("three");
+        cluster().member("A").snapshot();
+        cluster().join("B");
+        cluster().join("C");
+        cluster().write("four");
+        cluster().advance(2200);
+        cluster().crash("A");
+        cluster().crash("B");
+        cluster().crash("C");
+        cluster().restart("B");
+        cluster().restart("C");
+        cluster().elect("B", "C");
+        cluster().verify();
     }
 }

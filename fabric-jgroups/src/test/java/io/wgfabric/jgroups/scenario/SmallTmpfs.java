@@ -6,24 +6,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** A file system in memory that is soon full. It needs a root that may mount, as the tests with interfaces do. */
-final class SmallDisk implements AutoCloseable {
-    static final int PAGE = 4096;
+/**
+ * A small tmpfs mount for disk-full tests. Requires root with permission to mount, like the network interface tests.
+ */
+final class SmallTmpfs implements AutoCloseable {
+    static final int PAGE_BYTES = 4096;
     private static final String SIZE = "512k";
 
     private final Path directory;
 
-    private SmallDisk(Path directory) {
+    private SmallTmpfs(Path directory) {
         this.directory = directory;
     }
 
-    static SmallDisk mount(Path directory) throws IOException {
+    static SmallTmpfs mount(Path directory) throws IOException {
         Files.createDirectories(directory);
         boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=" + SIZE, "none", directory.toString());
         if (!mounted) {
             throw new IOException("cannot mount a tmpfs at " + directory + ": run this test as root");
         }
-        return new SmallDisk(directory);
+        return new SmallTmpfs(directory);
     }
 
     private static boolean run(String... command) throws IOException {
@@ -36,13 +38,13 @@ final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /** Fills all space that is left. */
+    /** Fills all remaining space. */
     void fill() throws IOException {
         try (OutputStream out = Files.newOutputStream(filler())) {
             for (int i = 0; i < 1000; i++) {
-                out.write(new byte[PAGE]);
+                out.write(new byte[PAGE_BYTES]);
             }
-        } catch (IOException full) {
+        } catch (IOException expected) {
             return;
         }
         throw new IOException(directory + " is not full");

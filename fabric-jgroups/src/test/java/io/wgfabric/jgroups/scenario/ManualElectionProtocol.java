@@ -6,13 +6,13 @@ import org.jgroups.protocols.raft.ELECTION;
 import org.jgroups.protocols.raft.election.BaseElection;
 import org.jspecify.annotations.Nullable;
 
-/** jgroups-raft's ELECTION, whose voting thread is the test's: rounds of votes run when the test says so. */
-final class HandDrivenElection extends ELECTION {
+/** The jgroups-raft ELECTION protocol without its voting thread; the test triggers each voting round. */
+final class ManualElectionProtocol extends ELECTION {
     private boolean voting;
-    private boolean mayStop;
-    private Runnable collecting = () -> {};
+    private boolean stopRequested;
+    private Runnable onVotesRequested = () -> {};
 
-    HandDrivenElection() {
+    ManualElectionProtocol() {
         setId(ClassConfigurator.getProtocolId(ELECTION.class));
     }
 
@@ -25,35 +25,35 @@ final class HandDrivenElection extends ELECTION {
     public synchronized BaseElection startVotingThread() {
         if (!voting) {
             voting = true;
-            mayStop = false;
+            stopRequested = false;
         }
         return this;
     }
 
     @Override
     public synchronized BaseElection stopVotingThread() {
-        mayStop = voting;
+        stopRequested = voting;
         return this;
     }
 
     /**
-     * Runs one turn of the voting thread, if that runs.
+     * Runs one iteration of the voting loop, if it is active.
      *
-     * @param during runs while votes are collected
+     * @param hook runs while votes are being collected
      */
-    void round(Runnable during) {
-        if (voting && mayStop && (!isMajorityAvailable() || raft.leader() != null)) {
-            voting = false; // as at the beginning of runVotingProcess()
+    void runRound(Runnable hook) {
+        if (voting && stopRequested && (!isMajorityAvailable() || raft.leader() != null)) {
+            voting = false; // mirrors the check at the start of runVotingProcess()
         }
         if (!voting) {
             return;
         }
-        collecting = during;
+        onVotesRequested = hook;
         runVotingProcess();
-        collecting = () -> {};
+        onVotesRequested = () -> {};
         boolean elected = raft.leader() != null && view.containsMember(raft.leader());
         if (elected || !isMajorityAvailable()) {
-            voting = false; // as runVotingProcess() has done
+            voting = false; // runVotingProcess() would have stopped the thread
         }
     }
 
@@ -68,8 +68,8 @@ final class HandDrivenElection extends ELECTION {
     @Override
     protected void sendVoteRequest(long term) {
         super.sendVoteRequest(term);
-        Runnable now = collecting;
-        collecting = () -> {};
-        now.run();
+        Runnable hook = onVotesRequested;
+        onVotesRequested = () -> {};
+        hook.run();
     }
 }

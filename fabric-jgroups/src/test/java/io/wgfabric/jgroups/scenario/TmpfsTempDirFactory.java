@@ -8,16 +8,16 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /**
- * Makes temporary directories in memory, if there is such a file system. These tests kill processes, whose files stay
- * as they are with or without a sync, and a sync costs nothing there.
+ * Creates temporary directories on tmpfs, if available, where syncs are free. These tests simulate process kills, which
+ * leave files intact with or without a sync.
  */
-final class InMemory implements TempDirFactory {
-    private static final Path MEMORY = Path.of("/dev/shm");
+final class TmpfsTempDirFactory implements TempDirFactory {
+    private static final Path TMPFS = Path.of("/dev/shm");
 
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
-        return Files.isWritable(MEMORY)
-                ? Files.createTempDirectory(MEMORY, "scenario")
+        return Files.isWritable(TMPFS)
+                ? Files.createTempDirectory(TMPFS, "scenario")
                 : Files.createTempDirectory("scenario");
     }
 }

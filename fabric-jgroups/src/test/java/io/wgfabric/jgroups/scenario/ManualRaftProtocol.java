@@ -6,17 +6,17 @@ import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.util.DefaultThreadFactory;
 import org.jgroups.util.Runner;
 
-/** jgroups-raft's RAFT, whose thread is the test's: nothing of what it does is changed. */
-final class HandDrivenRaft extends RAFT {
+/** The jgroups-raft RAFT protocol, driven by the test thread instead of its own but otherwise unchanged. */
+final class ManualRaftProtocol extends RAFT {
 
-    HandDrivenRaft() {
+    ManualRaftProtocol() {
         setId(ClassConfigurator.getProtocolId(RAFT.class));
     }
 
     @Override
     public void init() throws Exception {
         super.init();
-        runner = new Runner(new DefaultThreadFactory("parked", true), "parked", HandDrivenRaft::park, null);
+        runner = new Runner(new DefaultThreadFactory("parked", true), "parked", ManualRaftProtocol::park, null);
     }
 
     private static void park() {
@@ -27,8 +27,8 @@ final class HandDrivenRaft extends RAFT {
         }
     }
 
-    /** Runs one turn of RAFT's thread: all that is queued, or, if nothing is, what it does when it was idle. */
-    void turn() {
+    /** Runs one iteration of RAFT's processing loop: all queued work, or its idle tasks if the queue is empty. */
+    void runOneIteration() {
         processQueue();
     }
 

@@ -10,8 +10,8 @@ import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.scenario.Post.Kind;
-import io.wgfabric.jgroups.scenario.Post.Parcel;
+import io.wgfabric.jgroups.scenario.ScenarioNetwork.Envelope;
+import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
 import io.wgfabric.jgroups.wal.SnapshotFiles;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.ByteArrayInputStream;
@@ -37,109 +37,112 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Our core on our write-ahead log. Effects are carried out in the order that {@link RaftEffects} demands. */
-final class OurMember implements Member {
+/**
+ * A scenario member that runs this project's Raft core on its write-ahead log. Effects are executed in the order that
+ * {@link RaftEffects} requires.
+ */
+final class FabricScenarioMember implements ScenarioMember {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
-    private static final long TICK = 10;
+    private static final long TICK_MILLIS = 10;
     private static final int CHUNK_BYTES = 1 << 16;
     private static final Set<Role> CANDIDATES = Set.of(Role.PRE_CANDIDATE, Role.CANDIDATE);
 
-    private record Asked(Request request, Consumer<List<String>> seen) {}
+    private record QueryToken(ClientRequest request, Consumer<List<String>> onResult) {}
 
-    private record Waiting(long index, Asked asked) {}
+    private record PendingRead(long index, QueryToken token) {}
 
     private static final AtomicLong INCARNATIONS = new AtomicLong();
 
     private final long origin = INCARNATIONS.incrementAndGet();
     private final String id;
     private final Path directory;
-    private final Ensemble ensemble;
+    private final ScenarioCluster cluster;
     private final WriteAheadLog wal;
     private final RaftCore core;
-    private final Machine machine;
-    /** Commands in the log on disk, by index. */
-    private final TreeMap<Long, String> disk = new TreeMap<>();
+    private final RecordingStateMachine machine;
+    /** The commands in the on-disk log, by index. */
+    private final TreeMap<Long, String> storedByIndex = new TreeMap<>();
 
-    private final Map<Long, Request> proposals = new HashMap<>();
-    private final List<Waiting> reads = new ArrayList<>();
+    private final Map<Long, ClientRequest> proposals = new HashMap<>();
+    private final List<PendingRead> reads = new ArrayList<>();
     private final ArrayDeque<RaftEvent> mailbox = new ArrayDeque<>();
     private long now;
-    private long requests;
-    private long applied;
+    private long lastRequestId;
+    private long appliedIndex;
     private long appliedTerm;
     private VoterConfiguration configuration = VoterConfiguration.NONE;
-    private long campaigns;
+    private long voteRequestsSent;
     private boolean stepping;
-    private boolean doubted;
+    private boolean leaseExpired;
     private int crashAt = -1;
     private @Nullable Runnable beforeAppend;
 
-    OurMember(String id, Path directory, List<String> voters, Ensemble ensemble) throws IOException {
+    FabricScenarioMember(String id, Path directory, List<String> voters, ScenarioCluster cluster) throws IOException {
         this.id = id;
         this.directory = directory;
-        this.ensemble = ensemble;
-        this.machine = new Machine(id, ensemble.ledger());
+        this.cluster = cluster;
+        this.machine = new RecordingStateMachine(id, cluster.checker());
         this.wal = WriteAheadLog.open(directory, id);
         if (wal.isNew() && voters.equals(List.of(id))) {
             wal.bootstrap(id);
         }
-        PersistentState restored = wal.restored();
-        // Long timeouts, so that elections begin where the test wants them; different ones, so that they end.
-        long sooner = 20L * (id.charAt(0) % 8);
-        this.core = new RaftCore(id, SETTINGS, bound -> bound - 1 - sooner, restored);
+        PersistentState state = wal.restored();
+        // Timeouts are long, so that the test decides when elections start, and distinct, so that elections terminate.
+        long offset = 20L * (id.charAt(0) % 8);
+        this.core = new RaftCore(id, SETTINGS, bound -> bound - 1 - offset, state);
         SnapshotFiles.Stored stored = wal.snapshots().newest();
         if (stored != null) {
             restore(stored.meta(), wal.snapshots().read(stored));
         }
-        restored.entries().forEach(this::remember);
+        state.entries().forEach(this::recordStored);
         step(List.of());
     }
 
-    // ---- the driver
+    // ---- driver
 
     private void step(List<RaftEvent> events) {
         if (stepping) {
-            mailbox.addAll(events); // one thread: what comes in meanwhile is the next batch
+            mailbox.addAll(events); // single-threaded: reentrant events form the next batch
             return;
         }
         stepping = true;
         try {
-            carryOut(core.step(now, events));
+            execute(core.step(now, events));
             while (!mailbox.isEmpty()) {
-                carryOut(core.step(now, List.of(mailbox.remove())));
+                execute(core.step(now, List.of(mailbox.remove())));
             }
         } catch (IOException e) {
-            throw new Crash(id); // the log's contract: the member halts
+            throw new SimulatedCrash(id); // the log's contract requires the member to halt
         } finally {
             stepping = false;
         }
         if (core.role() == Role.LEADER) {
-            ensemble.ledger().leads(id, core.term());
+            cluster.checker().onLeaderElected(id, core.term());
         }
     }
 
-    private void carryOut(RaftEffects effects) throws IOException {
+    private void execute(RaftEffects effects) throws IOException {
         RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {
             install(install);
         }
         RaftEffects.HardState state = effects.hardState();
         if (state != null) {
-            changeDisk();
+            beforeDiskWrite();
             wal.vote(state);
         }
         effects.earlyMessages().forEach(send -> send(send.to(), send.message()));
         List<RaftEntry> entries = effects.entries();
         if (!entries.isEmpty()) {
-            Runnable first = beforeAppend;
+            Runnable hook = beforeAppend;
             beforeAppend = null;
-            if (first != null) {
-                first.run();
+            if (hook != null) {
+                hook.run();
             }
-            changeDisk();
+            beforeDiskWrite();
             wal.append(entries, core.commitIndex());
-            disk.tailMap(entries.get(0).index(), true).clear();
-            entries.forEach(this::remember);
+            storedByIndex.tailMap(entries.get(0).index(), true).clear();
+            entries.forEach(this::recordStored);
             mailbox.add(
                     new RaftEvent.LogPersisted(entries.get(entries.size() - 1).index()));
         }
@@ -148,19 +151,20 @@ final class OurMember implements Member {
             send(chunk);
         }
         effects.committed().forEach(this::apply);
-        effects.rejectedProposals().forEach(refused -> refuse(refused.proposal().requestId(), refused.reason()));
-        effects.queryResults().forEach(this::answered);
+        effects.rejectedProposals()
+                .forEach(rejected -> reject(rejected.proposal().requestId(), rejected.reason()));
+        effects.queryResults().forEach(this::onQueryResult);
     }
 
-    private void changeDisk() {
+    private void beforeDiskWrite() {
         if (crashAt >= 0 && crashAt-- == 0) {
-            throw new Crash(id);
+            throw new SimulatedCrash(id);
         }
     }
 
-    private void remember(RaftEntry entry) {
+    private void recordStored(RaftEntry entry) {
         if (entry.kind() == RaftEntry.Kind.COMMAND) {
-            disk.put(entry.index(), text(entry));
+            storedByIndex.put(entry.index(), text(entry));
         }
     }
 
@@ -169,55 +173,55 @@ final class OurMember implements Member {
     }
 
     private void apply(RaftEntry entry) {
-        if (entry.index() != applied + 1) {
-            throw new IllegalStateException(id + " is to apply " + entry.index() + " after " + applied);
+        if (entry.index() != appliedIndex + 1) {
+            throw new IllegalStateException(id + " is to apply " + entry.index() + " after " + appliedIndex);
         }
-        applied = entry.index();
+        appliedIndex = entry.index();
         appliedTerm = entry.term();
         if (entry.kind() == RaftEntry.Kind.COMMAND) {
             machine.apply(text(entry));
-            Request request = entry.origin() == origin ? proposals.remove(entry.requestId()) : null;
+            ClientRequest request = entry.origin() == origin ? proposals.remove(entry.requestId()) : null;
             if (request != null) {
-                ensemble.acknowledged(request, this);
+                cluster.onAcknowledged(request, this);
             }
         } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
             configuration = VoterConfiguration.decode(entry.data());
         }
-        reads.removeIf(waiting -> {
-            boolean ready = waiting.index() <= applied;
+        reads.removeIf(read -> {
+            boolean ready = read.index() <= appliedIndex;
             if (ready) {
-                waiting.asked().seen().accept(machine.commands());
+                read.token().onResult().accept(machine.commands());
             }
             return ready;
         });
     }
 
-    /** A crash may come between any two changes of the files that an installation makes. */
+    /** Installs a snapshot. A scheduled crash may occur between any two of the file operations. */
     private void install(RaftEffects.SnapshotInstall install) throws IOException {
         if (crashAt >= 0) {
-            CrashedInstall crashed = new CrashedInstall(directory);
+            InterruptedSnapshotInstall interrupted = new InterruptedSnapshotInstall(directory);
             wal.install(install.meta(), install.data());
-            int states = crashed.states();
+            int states = interrupted.stateCount();
             if (crashAt < states) {
                 wal.close();
-                crashed.leave(crashAt);
-                throw new Crash(id);
+                interrupted.restoreState(crashAt);
+                throw new SimulatedCrash(id);
             }
             crashAt -= states;
         } else {
             wal.install(install.meta(), install.data());
         }
-        disk.clear();
+        storedByIndex.clear();
         if (install.keepsLog()) {
             for (long index = core.baseIndex() + 1; index <= core.lastIndex(); index++) {
-                remember(core.entryAt(index));
+                recordStored(core.entryAt(index));
             }
         }
         restore(install.meta(), install.data());
     }
 
     private void restore(SnapshotMeta meta, byte[] state) {
-        applied = meta.index();
+        appliedIndex = meta.index();
         appliedTerm = meta.term();
         configuration = meta.configuration();
         try {
@@ -228,26 +232,26 @@ final class OurMember implements Member {
     }
 
     private void send(String to, RaftMessage message) {
-        Kind kind = Kind.OTHER;
+        MessageType kind = MessageType.OTHER;
         if (message instanceof RaftMessage.VoteRequest request) {
-            kind = request.pre() ? Kind.PRE_VOTE : Kind.VOTE_REQUEST;
-            campaigns++;
+            kind = request.pre() ? MessageType.PRE_VOTE : MessageType.VOTE_REQUEST;
+            voteRequestsSent++;
         } else if (message instanceof RaftMessage.VoteResponse response) {
-            kind = response.pre() ? Kind.PRE_VOTE : Kind.VOTE;
+            kind = response.pre() ? MessageType.PRE_VOTE : MessageType.VOTE;
         } else if (message instanceof RaftMessage.AppendRequest request) {
-            kind = request.entries().isEmpty() ? Kind.APPEND : Kind.ENTRIES;
+            kind = request.entries().isEmpty() ? MessageType.APPEND : MessageType.ENTRIES;
         } else if (message instanceof RaftMessage.AppendResponse || message instanceof RaftMessage.SnapshotResponse) {
-            kind = Kind.ANSWER;
+            kind = MessageType.RESPONSE;
         } else if (message instanceof RaftMessage.SnapshotRequest) {
-            kind = Kind.SNAPSHOT;
+            kind = MessageType.SNAPSHOT;
         }
-        ensemble.post().send(new Parcel(id, to, kind, message));
+        cluster.network().send(new Envelope(id, to, kind, message));
     }
 
     private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
-        byte[] piece = wal.snapshots().piece(chunk.meta(), chunk.offset(), CHUNK_BYTES);
+        byte[] data = wal.snapshots().piece(chunk.meta(), chunk.offset(), CHUNK_BYTES);
         SnapshotFiles.Stored stored = wal.snapshots().newest();
-        if (piece != null && stored != null) {
+        if (data != null && stored != null) {
             send(
                     chunk.to(),
                     new RaftMessage.SnapshotRequest(
@@ -257,29 +261,29 @@ final class OurMember implements Member {
                             chunk.size(),
                             stored.checksum(),
                             chunk.offset(),
-                            piece));
+                            data));
         }
     }
 
-    private void refuse(long request, RaftEffects.RejectReason reason) {
-        Request refused = proposals.remove(request);
-        if (refused != null) {
-            refused.refuse(reason.name());
+    private void reject(long requestId, RaftEffects.RejectReason reason) {
+        ClientRequest rejected = proposals.remove(requestId);
+        if (rejected != null) {
+            rejected.reject(reason.name());
         }
     }
 
-    private void answered(RaftEffects.QueryResult answer) {
-        Asked asked = (Asked) answer.token();
-        if (answer.rejectReason() != null) {
-            asked.request().refuse(answer.rejectReason().name());
-        } else if (answer.index() > applied) {
-            reads.add(new Waiting(answer.index(), asked));
+    private void onQueryResult(RaftEffects.QueryResult result) {
+        QueryToken token = (QueryToken) result.token();
+        if (result.rejectReason() != null) {
+            token.request().reject(result.rejectReason().name());
+        } else if (result.index() > appliedIndex) {
+            reads.add(new PendingRead(result.index(), token));
         } else {
-            asked.seen().accept(machine.commands());
+            token.onResult().accept(machine.commands());
         }
     }
 
-    // ---- what a test does with it
+    // ---- test operations
 
     @Override
     public void connect(List<String> reachable) {
@@ -287,9 +291,9 @@ final class OurMember implements Member {
     }
 
     @Override
-    public void receive(Parcel parcel) {
-        doubted = doubted && parcel.kind() != Kind.APPEND && parcel.kind() != Kind.ENTRIES;
-        step(List.of(new RaftEvent.MessageReceived(parcel.from(), (RaftMessage) parcel.content())));
+    public void receive(Envelope envelope) {
+        leaseExpired = leaseExpired && envelope.type() != MessageType.APPEND && envelope.type() != MessageType.ENTRIES;
+        step(List.of(new RaftEvent.MessageReceived(envelope.from(), (RaftMessage) envelope.content())));
     }
 
     @Override
@@ -299,28 +303,30 @@ final class OurMember implements Member {
     }
 
     @Override
-    public void doubtLeader() {
-        if (core.leader() != null && core.role() != Role.LEADER && !doubted) {
-            doubted = true; // once is enough: twice would be its own election timeout
+    public void expireLeaderLease() {
+        if (core.leader() != null && core.role() != Role.LEADER && !leaseExpired) {
+            leaseExpired = true; // only once, or the member would start its own election
             now += SETTINGS.electionMillis();
             step(List.of());
         }
     }
 
     @Override
-    public void campaign(Consumer<Predicate<Parcel>> deliver, Runnable collecting) {
-        long before = campaigns;
-        for (long waited = 0; waited <= 2 * SETTINGS.electionMillis() && campaigns == before; waited += TICK) {
-            tick(TICK);
+    public void campaign(Consumer<Predicate<Envelope>> deliver, Runnable whileCollectingVotes) {
+        long before = voteRequestsSent;
+        for (long waited = 0;
+                waited <= 2 * SETTINGS.electionMillis() && voteRequestsSent == before;
+                waited += TICK_MILLIS) {
+            tick(TICK_MILLIS);
         }
-        deliver.accept(parcel -> parcel.kind() == Kind.PRE_VOTE);
+        deliver.accept(envelope -> envelope.type() == MessageType.PRE_VOTE);
         if (CANDIDATES.contains(core.role())) {
-            collecting.run();
+            whileCollectingVotes.run();
         }
     }
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
         return core.role() == Role.LEADER;
     }
 
@@ -330,73 +336,74 @@ final class OurMember implements Member {
     }
 
     @Override
-    public void propose(Request request) {
-        long number = ++requests;
-        proposals.put(number, request);
+    public void propose(ClientRequest request) {
+        long requestId = ++lastRequestId;
+        proposals.put(requestId, request);
         step(List.of(new RaftEvent.Proposal(
-                core.term(), id, origin, number, request.command().getBytes(StandardCharsets.UTF_8))));
+                core.term(), id, origin, requestId, request.command().getBytes(StandardCharsets.UTF_8))));
     }
 
     @Override
-    public void read(Request request, Consumer<List<String>> seen) {
-        step(List.of(new RaftEvent.ReadIndexRequest(id, new Asked(request, seen))));
+    public void read(ClientRequest request, Consumer<List<String>> onResult) {
+        step(List.of(new RaftEvent.ReadIndexRequest(id, new QueryToken(request, onResult))));
     }
 
     @Override
-    public void change(Request request, String member, boolean add) {
-        step(List.of(new RaftEvent.MembershipChange(member, add, new Asked(request, state -> request.acknowledge()))));
+    public void changeMembership(ClientRequest request, String member, boolean add) {
+        step(List.of(
+                new RaftEvent.MembershipChange(member, add, new QueryToken(request, state -> request.acknowledge()))));
     }
 
-    /** A leader hands over, and its successor removes it. */
+    /** Transfers leadership, then has the new leader remove this member. */
     @Override
-    public void leave(Request request) {
+    public void leave(ClientRequest request) {
         step(List.of(new RaftEvent.TransferLeadership(null)));
-        ensemble.within(() -> ensemble.leader() != null && !id.equals(ensemble.leader()));
-        String successor = ensemble.leader();
+        cluster.runUntil(() -> cluster.leader() != null && !id.equals(cluster.leader()));
+        String successor = cluster.leader();
         if (successor == null || successor.equals(id)) {
-            request.refuse("nobody took over");
+            request.reject("nobody took over");
             return;
         }
-        Request[] last = {ensemble.change(successor, id, false)};
-        ensemble.within(() -> {
+        ClientRequest[] last = {cluster.changeMembership(successor, id, false)};
+        cluster.runUntil(() -> {
             if (last[0].isDone() && !last[0].isAcknowledged()) {
-                last[0] = ensemble.change(successor, id, false);
+                last[0] = cluster.changeMembership(successor, id, false);
             }
             return last[0].isAcknowledged();
         });
         if (last[0].isAcknowledged()) {
             request.acknowledge();
         } else {
-            request.refuse(last[0].toString());
+            request.reject(last[0].toString());
         }
     }
 
     @Override
     public void snapshot() {
-        SnapshotMeta meta = new SnapshotMeta(applied, appliedTerm, configuration);
+        SnapshotMeta meta = new SnapshotMeta(appliedIndex, appliedTerm, configuration);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
             machine.writeTo(new DataOutputStream(bytes));
-            changeDisk();
+            beforeDiskWrite();
             SnapshotFiles.Stored stored = wal.snapshots().write(meta, bytes.toByteArray());
             step(List.of(new RaftEvent.SnapshotTaken(meta, stored.size(), meta.index())));
-            changeDisk();
+            beforeDiskWrite();
             wal.compactTo(core.baseIndex());
         } catch (IOException e) {
-            throw new Crash(id);
+            throw new SimulatedCrash(id);
         }
     }
 
     @Override
-    public List<String> applied() {
+    public List<String> appliedCommands() {
         return machine.commands();
     }
 
     @Override
-    public Set<String> stored() {
-        Set<String> found = new HashSet<>(machine.commands());
-        found.addAll(disk.values());
-        return found;
+    public Set<String> storedCommands() {
+        Set<String> commands = new HashSet<>(machine.commands());
+        commands.addAll(storedByIndex.values());
+        return commands;
     }
 
     @Override
@@ -410,8 +417,8 @@ final class OurMember implements Member {
     }
 
     @Override
-    public void beforeAppend(Runnable what) {
-        beforeAppend = what;
+    public void beforeAppend(Runnable hook) {
+        beforeAppend = hook;
     }
 
     @Override

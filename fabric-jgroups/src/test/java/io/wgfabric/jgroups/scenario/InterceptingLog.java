@@ -10,149 +10,149 @@ import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
-/** The log of jgroups-raft, with a call before each change of the disk. */
-final class WatchedLog implements Log {
+/** Wraps a jgroups-raft log and calls an interceptor before every disk write. */
+final class InterceptingLog implements Log {
 
-    /** Is called before each change; it may throw, and then the change is not made. */
-    interface Watch {
-        void change();
+    /** Called before each disk write; throwing an exception prevents the write. */
+    interface WriteInterceptor {
+        void beforeWrite();
 
-        void append();
+        void beforeAppend();
     }
 
-    private final Log log;
-    private final Watch watch;
+    private final Log delegate;
+    private final WriteInterceptor interceptor;
 
-    WatchedLog(Log log, Watch watch) {
-        this.log = log;
-        this.watch = watch;
+    InterceptingLog(Log delegate, WriteInterceptor interceptor) {
+        this.delegate = delegate;
+        this.interceptor = interceptor;
     }
 
     @Override
     public void init(String name, Map<String, String> args) throws Exception {
-        log.init(name, args);
+        delegate.init(name, args);
     }
 
     @Override
     public Log useFsync(boolean use) {
-        log.useFsync(use);
+        delegate.useFsync(use);
         return this;
     }
 
     @Override
     public boolean useFsync() {
-        return log.useFsync();
+        return delegate.useFsync();
     }
 
     @Override
     public void close() throws IOException {
-        log.close();
+        delegate.close();
     }
 
     @Override
     public void delete() throws Exception {
-        log.delete();
+        delegate.delete();
     }
 
     @Override
     public long currentTerm() {
-        return log.currentTerm();
+        return delegate.currentTerm();
     }
 
     @Override
     public Log currentTerm(long term) {
-        watch.change();
-        log.currentTerm(term);
+        interceptor.beforeWrite();
+        delegate.currentTerm(term);
         return this;
     }
 
     @Override
     public @Nullable Address votedFor() {
-        return log.votedFor();
+        return delegate.votedFor();
     }
 
     @Override
     public Log votedFor(@Nullable Address member) {
-        watch.change();
-        log.votedFor(member);
+        interceptor.beforeWrite();
+        delegate.votedFor(member);
         return this;
     }
 
     @Override
     public long commitIndex() {
-        return log.commitIndex();
+        return delegate.commitIndex();
     }
 
     @Override
     public Log commitIndex(long index) {
-        watch.change();
-        log.commitIndex(index);
+        interceptor.beforeWrite();
+        delegate.commitIndex(index);
         return this;
     }
 
     @Override
     public long firstAppended() {
-        return log.firstAppended();
+        return delegate.firstAppended();
     }
 
     @Override
     public long lastAppended() {
-        return log.lastAppended();
+        return delegate.lastAppended();
     }
 
     @Override
     public void setSnapshot(ByteBuffer snapshot) {
-        watch.change();
-        log.setSnapshot(snapshot);
+        interceptor.beforeWrite();
+        delegate.setSnapshot(snapshot);
     }
 
     @Override
     public @Nullable ByteBuffer getSnapshot() {
-        return log.getSnapshot();
+        return delegate.getSnapshot();
     }
 
     @Override
     public long append(long index, LogEntries entries) {
-        watch.append();
-        watch.change();
-        return log.append(index, entries);
+        interceptor.beforeAppend();
+        interceptor.beforeWrite();
+        return delegate.append(index, entries);
     }
 
     @Override
     public @Nullable LogEntry get(long index) {
-        return log.get(index);
+        return delegate.get(index);
     }
 
     @Override
     public void truncate(long index) {
-        watch.change();
-        log.truncate(index);
+        interceptor.beforeWrite();
+        delegate.truncate(index);
     }
 
     @Override
     public void reinitializeTo(long index, LogEntry entry) throws Exception {
-        watch.change();
-        log.reinitializeTo(index, entry);
+        interceptor.beforeWrite();
+        delegate.reinitializeTo(index, entry);
     }
 
     @Override
     public void deleteAllEntriesStartingFrom(long index) {
-        watch.change();
-        log.deleteAllEntriesStartingFrom(index);
+        interceptor.beforeWrite();
+        delegate.deleteAllEntriesStartingFrom(index);
     }
 
     @Override
     public void forEach(ObjLongConsumer<LogEntry> function, long from, long to) {
-        log.forEach(function, from, to);
+        delegate.forEach(function, from, to);
     }
 
     @Override
     public void forEach(ObjLongConsumer<LogEntry> function) {
-        log.forEach(function);
+        delegate.forEach(function);
     }
 
     @Override
     public long sizeInBytes() {
-        return log.sizeInBytes();
+        return delegate.sizeInBytes();
     }
 }

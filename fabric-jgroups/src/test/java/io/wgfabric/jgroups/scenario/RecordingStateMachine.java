@@ -6,19 +6,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The replicated state of one member: every command that it applied, in order. */
-final class Machine {
-    private final String owner;
-    private final Ledger ledger;
+/** The state machine of one scenario member, which records the applied commands in order. */
+final class RecordingStateMachine {
+    private final String memberId;
+    private final InvariantChecker checker;
     private final List<String> commands = new ArrayList<>();
 
-    Machine(String owner, Ledger ledger) {
-        this.owner = owner;
-        this.ledger = ledger;
+    RecordingStateMachine(String memberId, InvariantChecker checker) {
+        this.memberId = memberId;
+        this.checker = checker;
     }
 
     void apply(String command) {
-        ledger.applied(owner, commands.size(), command);
+        checker.onApplied(memberId, commands.size(), command);
         commands.add(command);
     }
 
@@ -35,7 +35,7 @@ final class Machine {
 
     void readFrom(DataInput in) throws IOException {
         commands.clear();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             apply(in.readUTF());
         }
     }

@@ -1,0 +1,41 @@
+package io.wgfabric.jgroups.scenario;
+
+import org.jspecify.annotations.Nullable;
+
+/** A client's request to one member, and its result. */
+final class ClientRequest {
+    private final String command;
+    private boolean acknowledged;
+    private @Nullable String rejectReason;
+
+    ClientRequest(String command) {
+        this.command = command;
+    }
+
+    String command() {
+        return command;
+    }
+
+    boolean isAcknowledged() {
+        return acknowledged;
+    }
+
+    /** Returns whether the request has been acknowledged or rejected. */
+    boolean isDone() {
+        return acknowledged || rejectReason != null;
+    }
+
+    void acknowledge() {
+        acknowledged = true;
+    }
+
+    void reject(String reason) {
+        rejectReason = reason;
+    }
+
+    @Override
+    public String toString() {
+        return command
+                + (acknowledged ? " acknowledged" : rejectReason == null ? " pending" : " refused: " + rejectReason);
+    }
+}

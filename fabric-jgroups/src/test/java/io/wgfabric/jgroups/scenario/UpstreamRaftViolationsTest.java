@@ -1,0 +1,123 @@
+package io.wgfabric.jgroups.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the scenarios against upstream jgroups-raft 1.1.4 and asserts that it violates the documented invariant in each.
+ */
+class UpstreamRaftViolationsTest {
+
+    @TestFactory
+    Stream<DynamicTest> upstreamViolatesExpectedInvariants(
+            @TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
+        Class<? extends ScenarioTestBase> elections = ElectionScenariosTest.class;
+        Class<? extends ScenarioTestBase> logs = LogRepairScenariosTest.class;
+        Class<? extends ScenarioTestBase> snapshots = SnapshotScenariosTest.class;
+        Class<? extends ScenarioTestBase> membership = MembershipScenariosTest.class;
+        Class<? extends ScenarioTestBase> faults = FaultScenariosTest.class;
+        return Stream.of(
+                expectViolations(
+                        directory,
+                        elections,
+                        "s01",
+                        ViolationType.TWO_LEADERS,
+                        ViolationType.MINORITY_COMMIT,
+                        ViolationType.DIVERGED),
+                expectViolations(directory, elections, "s03", ViolationType.TWO_LEADERS),
+                expectViolations(directory, elections, "s04", ViolationType.LOST_WRITE),
+                expectViolations(directory, elections, "s05", ViolationType.TWO_LEADERS),
+                expectViolations(directory, elections, "s06", ViolationType.LOST_WRITE, ViolationType.DIVERGED),
+                expectViolations(directory, logs, "s07", ViolationType.DIVERGED),
+                expectViolations(directory, logs, "s08", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
+                expectViolations(directory, logs, "s09", ViolationType.DIVERGED),
+                expectViolations(directory, logs, "s10", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
+                expectViolations(directory, snapshots, "s11", ViolationType.DELETED_ENTRY),
+                expectViolations(directory, snapshots, "s12", ViolationType.LOST_WRITE),
+                expectViolations(directory, snapshots, "s13", ViolationType.DIVERGED),
+                expectViolations(directory, membership, "s14", ViolationType.MINORITY_COMMIT),
+                expectViolations(directory, membership, "s15", ViolationType.LOST_WRITE, ViolationType.DIVERGED),
+                expectViolations(directory, membership, "s16", ViolationType.NO_PROGRESS),
+                expectViolations(directory, elections, "s17", ViolationType.NO_PROGRESS),
+                expectViolations(directory, faults, "s18_aLeaderWhoseDiskFails", ViolationType.NO_PROGRESS),
+                expectViolations(directory, faults, "s19", ViolationType.STALE_READ, ViolationType.MINORITY_COMMIT),
+                expectViolations(directory, faults, "t01", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
+                expectViolations(directory, snapshots, "t02", ViolationType.LOST_WRITE),
+                expectViolations(directory, membership, "t06", ViolationType.NO_PROGRESS));
+    }
+
+    @TestFactory
+    @Tag("host")
+    DynamicTest upstreamDivergesOnFullDisk(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
+        return expectViolations(
+                directory, FaultScenariosTest.class, "s18_aLeaderWhoseDiskIsFull", ViolationType.DIVERGED);
+    }
+
+    private static DynamicTest expectViolations(
+            Path directory, Class<? extends ScenarioTestBase> testClass, String prefix, ViolationType... types) {
+        List<Method> matches = Arrays.stream(testClass.getDeclaredMethods())
+                .filter(method -> method.getName().startsWith(prefix) && method.isAnnotationPresent(Test.class))
+                .toList();
+        assertEquals(1, matches.size(), prefix);
+        Method scenario = matches.get(0);
+        return DynamicTest.dynamicTest(scenario.getName(), () -> {
+            ScenarioTestBase instance = testClass.getDeclaredConstructor().newInstance();
+            instance.init(directory.resolve(prefix), UpstreamScenarioMember::new);
+            try {
+                InvariantViolationError violation = runScenario(instance, scenario);
+                assertTrue(violation.types().containsAll(List.of(types)), violation.toString());
+            } finally {
+                instance.tearDown();
+            }
+        });
+    }
+
+    private static InvariantViolationError runScenario(ScenarioTestBase instance, Method scenario) throws Throwable {
+        PrintStream err = System.err;
+        System.setErr(new PrintStream(
+                OutputStream.nullOutputStream())); // jgroups-raft prints the exceptions that it swallows
+        try {
+            scenario.invoke(instance);
+        } catch (InvocationTargetException thrown) {
+            if (thrown.getCause() instanceof InvariantViolationError violation) {
+                return violation;
+            }
+            throw thrown.getCause();
+        } finally {
+            System.setErr(err);
+        }
+        throw new AssertionError("stock has kept its promise");
+    }
+
+    /** A request forwarded to a leader that then crashes never completes. */
+    @Test
+    void s20_forwardedRequestHangsAfterLeaderCrash(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
+        try (ScenarioCluster cluster = new ScenarioCluster(directory, UpstreamScenarioMember::new)) {
+            cluster.bootstrap("A", "B", "C");
+            ClientRequest forwarded = cluster.propose("B", "forwarded");
+            cluster.crash("A");
+            cluster.elect("B", "C");
+            cluster.advance(60_000);
+            cluster.expectDone(forwarded);
+            InvariantViolationError violation = assertThrows(InvariantViolationError.class, cluster::verify);
+            assertEquals(Set.of(ViolationType.HUNG_REQUEST), violation.types());
+        }
+    }
+}
