@@ -9,7 +9,7 @@ import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftSettings;
-import io.wgfabric.jgroups.stack.Member;
+import io.wgfabric.jgroups.stack.RaftNode;
 import io.wgfabric.jgroups.stack.SnapshotPolicy;
 import io.wgfabric.jgroups.stack.StateMachineReplica;
 import java.net.InetAddress;
@@ -48,10 +48,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Callbacks on the returned stages run on an internal thread and must not block.
  */
 public final class JGroupsLog implements ReplicatedLog {
-    private final Member node;
+    private final RaftNode node;
     private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
-    private JGroupsLog(Member node) {
+    private JGroupsLog(RaftNode node) {
         this.node = node;
     }
 
@@ -101,13 +101,13 @@ public final class JGroupsLog implements ReplicatedLog {
 
     @Override
     public long rejectedMessageCount() {
-        return node.refusals();
+        return node.rejectionCount();
     }
 
     @Override
     public void setMetricsListener(LogMetricsListener newMeter) {
         meter = newMeter;
-        node.measure(newMeter);
+        node.setMeter(newMeter);
     }
 
     @Override
@@ -388,7 +388,7 @@ public final class JGroupsLog implements ReplicatedLog {
                     context,
                     memberIdExtractor,
                     sourceFilter);
-            return new JGroupsLog(new Member(
+            return new JGroupsLog(new RaftNode(
                     Objects.requireNonNull(cluster, "cluster"),
                     epoch,
                     Objects.requireNonNull(self, "self"),
@@ -396,7 +396,7 @@ public final class JGroupsLog implements ReplicatedLog {
                     bootstrap,
                     transport,
                     settings,
-                    new SnapshotPolicy(snapshotEntries, snapshotBytes, retainedEntries).of(self),
+                    new SnapshotPolicy(snapshotEntries, snapshotBytes, retainedEntries).staggeredFor(self),
                     maxPending,
                     memberFilter));
         }

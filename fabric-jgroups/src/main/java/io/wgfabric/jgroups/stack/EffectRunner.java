@@ -10,91 +10,95 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Carries out the effects of the core in the one order that is safe: a message that acknowledges something leaves after
- * the sync. After an exception nothing more may be carried out. Used by one thread.
+ * Executes the effects of the Raft core in the only safe order: acknowledgments are sent after the sync. No further
+ * effects may be executed after an exception. Not thread-safe.
  */
 public final class EffectRunner {
 
-    /** The receivers of the effects, besides the disk. */
-    public interface Surroundings {
-        /** Sends a message, which may be lost. */
+    /** Receives all effects other than disk writes. */
+    public interface Callbacks {
+        /** Sends a message; delivery is not guaranteed. */
         void send(String to, RaftMessage message);
 
-        /** Replaces the applied state by a snapshot. */
+        /** Replaces the applied state with a snapshot. */
         void install(SnapshotMeta meta, byte[] state);
 
         /**
-         * Called when the core's role, term, leader, commit index or configuration may have changed, before what
-         * follows from it.
+         * Called when the core's role, term, leader, commit index or configuration may have changed, before committed
+         * entries and results are delivered.
          */
-        void stepped();
+        void onStateChanged();
 
-        /** Takes committed entries, which are to be applied in order. */
-        void committed(List<RaftEntry> entries);
+        /** Receives committed entries, which must be applied in order. */
+        void onCommitted(List<RaftEntry> entries);
 
-        void refused(RaftEffects.RejectedProposal refused);
+        void onProposalRejected(RaftEffects.RejectedProposal rejected);
 
-        void answered(RaftEffects.QueryResult answer);
+        void onQueryResult(RaftEffects.QueryResult result);
     }
 
     private final WriteAheadLog wal;
     private final int chunkBytes;
-    private final Surroundings surroundings;
+    private final Callbacks callbacks;
 
-    /** @param chunkBytes the largest piece of a snapshot in one message */
-    public EffectRunner(WriteAheadLog wal, int chunkBytes, Surroundings surroundings) {
+    /**
+     * Creates a runner.
+     *
+     * @param chunkBytes the maximum size of a snapshot chunk
+     */
+    public EffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks callbacks) {
         this.wal = wal;
         this.chunkBytes = chunkBytes;
-        this.surroundings = surroundings;
+        this.callbacks = callbacks;
     }
 
     /**
-     * Carries out all effects of a step, in the order of {@link RaftEffects}.
+     * Executes all effects of a step, in the order specified by {@link RaftEffects}.
      *
-     * @param commit the core's commit index
-     * @return the last index that was written, of which the core must be told, or 0
+     * @param commitIndex the core's commit index
+     * @return the last index written, which must be reported to the core, or 0 if no entries were written
      */
-    public long carryOut(RaftEffects effects, long commit) throws IOException {
+    public long execute(RaftEffects effects, long commitIndex) throws IOException {
         RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {
             wal.install(install.meta(), install.data());
-            surroundings.install(install.meta(), install.data());
+            callbacks.install(install.meta(), install.data());
         }
         RaftEffects.HardState state = effects.hardState();
         if (state != null) {
             wal.vote(state);
         }
-        for (RaftEffects.OutboundMessage send : effects.earlyMessages()) {
-            surroundings.send(send.to(), send.message());
+        for (RaftEffects.OutboundMessage outbound : effects.earlyMessages()) {
+            callbacks.send(outbound.to(), outbound.message());
         }
         List<RaftEntry> entries = effects.entries();
         if (!entries.isEmpty()) {
-            wal.append(entries, commit);
+            wal.append(entries, commitIndex);
         }
-        for (RaftEffects.OutboundMessage send : effects.messages()) {
-            surroundings.send(send.to(), send.message());
+        for (RaftEffects.OutboundMessage outbound : effects.messages()) {
+            callbacks.send(outbound.to(), outbound.message());
         }
         wal.snapshots().keep(effects.pinnedSnapshot());
         for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
-        surroundings.stepped();
+        callbacks.onStateChanged();
         if (!effects.committed().isEmpty()) {
-            surroundings.committed(effects.committed());
+            callbacks.onCommitted(effects.committed());
         }
-        effects.rejectedProposals().forEach(surroundings::refused);
-        effects.queryResults().forEach(surroundings::answered);
+        effects.rejectedProposals().forEach(callbacks::onProposalRejected);
+        effects.queryResults().forEach(callbacks::onQueryResult);
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).index();
     }
 
     private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
-        byte[] piece = wal.snapshots().piece(chunk.meta(), chunk.offset(), chunkBytes);
+        byte[] data = wal.snapshots().piece(chunk.meta(), chunk.offset(), chunkBytes);
         SnapshotFiles.Stored stored = wal.snapshots().find(chunk.meta());
-        if (piece != null && stored != null) {
-            // otherwise a newer one is on disk, and the core will hear of it in a moment
+        if (data != null && stored != null) {
+            // otherwise a newer snapshot has replaced it, which the core will learn shortly
             RaftMessage message = new RaftMessage.SnapshotRequest(
-                    chunk.term(), chunk.round(), chunk.meta(), chunk.size(), stored.checksum(), chunk.offset(), piece);
-            surroundings.send(chunk.to(), message);
+                    chunk.term(), chunk.round(), chunk.meta(), chunk.size(), stored.checksum(), chunk.offset(), data);
+            callbacks.send(chunk.to(), message);
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.jgroups.stack;
 
-/** Sends frames to other members by their raft ids. Never blocks for long; what it cannot send is lost. */
+/** Sends frames to other members by member ID. It never blocks for long and drops frames that it cannot send. */
 public interface FrameSender {
 
-    /** Sends a frame; returns false when no address of the member is known. */
-    boolean send(String member, Frame frame);
+    /** Sends a frame. Returns false if the member is unreachable. */
+    boolean send(String member, RaftFrame frame);
 }

@@ -11,11 +11,11 @@ import org.jgroups.PhysicalAddress;
 import org.jgroups.conf.ClassConfigurator;
 
 /**
- * A member's id, in the place where JGroups has the address of a machine: {@link io.wgfabric.jgroups.net.ConnectionManager}
- * know where the member is, so JGroups need not hear when it moves.
+ * A JGroups physical address that holds a member ID instead of an IP address.
+ * {@link io.wgfabric.jgroups.net.ConnectionManager} tracks the real address, so JGroups is unaffected when it changes.
  */
 public final class MemberAddress implements PhysicalAddress, Constructable<MemberAddress> {
-    /** The number of this class for JGroups, in its range for applications. */
+    /** The JGroups magic number of this class, from the range reserved for applications. */
     private static final short MAGIC = 7352;
 
     static {
@@ -24,7 +24,7 @@ public final class MemberAddress implements PhysicalAddress, Constructable<Membe
 
     private String member;
 
-    /** Makes an empty address for JGroups, which then reads its content. */
+    /** Creates an empty address for JGroups to deserialize into. */
     public MemberAddress() {
         this("");
     }
@@ -47,7 +47,7 @@ public final class MemberAddress implements PhysicalAddress, Constructable<Membe
         return member;
     }
 
-    /** Returns the loopback address, since nobody may connect to this address directly. */
+    /** Returns the loopback address as a placeholder; this address must never be dialed directly. */
     @Override
     public InetAddress getIpAddress() {
         return InetAddress.getLoopbackAddress();
@@ -60,7 +60,7 @@ public final class MemberAddress implements PhysicalAddress, Constructable<Membe
 
     @Override
     public int serializedSize() {
-        return 2 + member.length(); // ids are ASCII
+        return 2 + member.length(); // IDs are ASCII
     }
 
     @Override

@@ -18,20 +18,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The raft thread: takes what is in the mailbox as one batch, steps the core, and has the effects carried out, with one
- * append and one sync for the batch. Any error ends it for good.
+ * The main loop of the Raft thread: drains the mailbox, steps the core and executes the effects. Each batch needs one
+ * append and one sync. Any error stops the loop permanently.
  */
-final class RaftLoop implements Runnable, EffectRunner.Surroundings {
+final class RaftLoop implements Runnable, EffectRunner.Callbacks {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());
-    /** The size of a snapshot's pieces in bytes: small enough for heartbeats to pass in between on a slow line. */
+    /** The snapshot chunk size, small enough for heartbeats to interleave with chunks on a slow link. */
     private static final int CHUNK_BYTES = 1 << 18;
 
-    /** The state of the core as other threads see it. Published before the entries that follow from it are applied. */
-    record Published(
+    /**
+     * An immutable copy of the core's state for other threads. It is published before the entries that it commits are
+     * applied.
+     */
+    record PublishedState(
             RaftCore.Role role,
             @Nullable String leader,
             long term,
-            long commit,
+            long commitIndex,
             long baseIndex,
             long lastIndex,
             VoterConfiguration configuration,
@@ -45,7 +48,7 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
             };
         }
 
-        boolean differsForListeners(Published other) {
+        boolean hasStatusChange(PublishedState other) {
             return role != other.role
                     || term != other.term
                     || !Objects.equals(leader, other.leader)
@@ -57,13 +60,13 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     private final RaftCore core;
     private final WriteAheadLog wal;
     private final EffectRunner runner;
-    private final Mailbox mailbox;
+    private final RaftMailbox mailbox;
     private final FrameSender network;
-    private final Requests requests;
-    private final Applier applier;
-    private final Runnable changed;
-    private final Consumer<Throwable> failed;
-    private volatile Published published;
+    private final PendingProposals proposals;
+    private final LogApplier applier;
+    private final Runnable onStatusChange;
+    private final Consumer<Throwable> onFatalError;
+    private volatile PublishedState publishedState;
     private volatile boolean sendingSnapshot;
     private volatile boolean stopped;
 
@@ -71,27 +74,27 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
             String self,
             RaftCore core,
             WriteAheadLog wal,
-            Mailbox mailbox,
+            RaftMailbox mailbox,
             FrameSender network,
-            Requests requests,
-            Applier applier,
-            Runnable changed,
-            Consumer<Throwable> failed) {
+            PendingProposals proposals,
+            LogApplier applier,
+            Runnable onStatusChange,
+            Consumer<Throwable> onFatalError) {
         this.self = self;
         this.core = core;
         this.wal = wal;
         this.runner = new EffectRunner(wal, CHUNK_BYTES, this);
         this.mailbox = mailbox;
         this.network = network;
-        this.requests = requests;
+        this.proposals = proposals;
         this.applier = applier;
-        this.changed = changed;
-        this.failed = failed;
-        this.published = look();
+        this.onStatusChange = onStatusChange;
+        this.onFatalError = onFatalError;
+        this.publishedState = captureState();
     }
 
-    Published published() {
-        return published;
+    PublishedState publishedState() {
+        return publishedState;
     }
 
     boolean isSendingSnapshot() {
@@ -116,14 +119,14 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Throwable e) {
-            failed.accept(e);
+            onFatalError.accept(e);
         }
     }
 
     private void step(List<RaftEvent> batch) throws IOException {
-        long written = carryOut(core.step(now(), batch));
-        while (written > 0) {
-            written = carryOut(core.step(now(), List.of(new RaftEvent.LogPersisted(written))));
+        long writtenIndex = execute(core.step(now(), batch));
+        while (writtenIndex > 0) {
+            writtenIndex = execute(core.step(now(), List.of(new RaftEvent.LogPersisted(writtenIndex))));
         }
         for (RaftEvent event : batch) {
             if (event instanceof RaftEvent.SnapshotTaken) {
@@ -132,14 +135,14 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         }
     }
 
-    /** Replays the entries that are known to be committed; called before the thread runs. */
+    /** Replays the entries known to be committed. Must be called before the Raft thread starts. */
     void replay() throws IOException {
         RaftEffects effects = core.step(now(), List.of());
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
-        long written = carryOut(effects);
-        if (written > 0) {
-            mailbox.offer(new RaftEvent.LogPersisted(written));
+        long writtenIndex = execute(effects);
+        if (writtenIndex > 0) {
+            mailbox.offer(new RaftEvent.LogPersisted(writtenIndex));
         }
     }
 
@@ -147,13 +150,13 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    private long carryOut(RaftEffects effects) throws IOException {
-        return runner.carryOut(effects, core.commitIndex());
+    private long execute(RaftEffects effects) throws IOException {
+        return runner.execute(effects, core.commitIndex());
     }
 
     @Override
     public void send(String to, RaftMessage message) {
-        network.send(to, new Frame.Consensus(message));
+        network.send(to, new RaftFrame.ConsensusMessage(message));
     }
 
     @Override
@@ -162,22 +165,22 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
     }
 
     @Override
-    public void committed(List<RaftEntry> entries) {
+    public void onCommitted(List<RaftEntry> entries) {
         applier.submit(entries);
     }
 
     @Override
-    public void refused(RaftEffects.RejectedProposal refused) {
-        requests.refused(refused);
+    public void onProposalRejected(RaftEffects.RejectedProposal rejected) {
+        proposals.onRejected(rejected);
     }
 
     @Override
-    public void answered(RaftEffects.QueryResult answer) {
-        requests.answered(answer);
+    public void onQueryResult(RaftEffects.QueryResult result) {
+        proposals.onQueryResult(result);
     }
 
-    private Published look() {
-        return new Published(
+    private PublishedState captureState() {
+        return new PublishedState(
                 core.role(),
                 core.leader(),
                 core.term(),
@@ -188,28 +191,28 @@ final class RaftLoop implements Runnable, EffectRunner.Surroundings {
                 core.electionMillis());
     }
 
-    /** Publishes the state of the core before anything that follows from it is applied or answered. */
+    /** Publishes the core's state before the step's entries are applied or its results are delivered. */
     @Override
-    public void stepped() {
-        Published before = published;
-        Published now = look();
-        published = now;
+    public void onStateChanged() {
+        PublishedState previous = publishedState;
+        PublishedState current = captureState();
+        publishedState = current;
         sendingSnapshot = core.isSendingSnapshot();
-        if (now.term() != before.term() || !Objects.equals(now.leader(), before.leader())) {
-            requests.leadership(new Requests.Leadership(now.term(), now.leader()));
+        if (current.term() != previous.term() || !Objects.equals(current.leader(), previous.leader())) {
+            proposals.onLeadershipChanged(new PendingProposals.Leadership(current.term(), current.leader()));
         }
-        if (now.differsForListeners(before)) {
+        if (current.hasStatusChange(previous)) {
             LOG.log(
-                    Objects.equals(now.leader(), before.leader())
+                    Objects.equals(current.leader(), previous.leader())
                             ? System.Logger.Level.DEBUG
                             : System.Logger.Level.INFO,
                     "{0} is {1} in term {2}; leader {3}, voters {4}",
                     self,
-                    now.role(),
-                    Long.toString(now.term()),
-                    now.leader(),
-                    now.configuration());
-            changed.run();
+                    current.role(),
+                    Long.toString(current.term()),
+                    current.leader(),
+                    current.configuration());
+            onStatusChange.run();
         }
     }
 }

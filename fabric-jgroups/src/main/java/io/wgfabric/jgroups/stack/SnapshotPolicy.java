@@ -3,34 +3,34 @@ package io.wgfabric.jgroups.stack;
 import java.time.Duration;
 
 /**
- * The rule by which a member takes snapshots by itself.
+ * The thresholds at which a member takes a snapshot automatically.
  *
- * @param entries a snapshot is taken after this many applied entries
- * @param bytes or after this many bytes of commands
- * @param keepEntries the number of entries before the snapshot that stay in the log for followers that lag a little
+ * @param entries the number of applied entries that triggers a snapshot
+ * @param bytes the total size of applied commands that triggers a snapshot
+ * @param retainedEntries the number of entries before the snapshot to keep in the log for slightly lagging followers
  */
-public record SnapshotPolicy(long entries, long bytes, long keepEntries) {
+public record SnapshotPolicy(long entries, long bytes, long retainedEntries) {
     public SnapshotPolicy {
-        if (entries < 1 || bytes < 1 || keepEntries < 0) {
+        if (entries < 1 || bytes < 1 || retainedEntries < 0) {
             throw new IllegalArgumentException("a snapshot needs at least one entry and one byte");
         }
     }
 
     /**
-     * Returns the policy of one member, with snapshots up to a quarter sooner: members that all wrote a snapshot after
-     * the same entry would be slow together, and out of space together.
+     * Returns this policy with thresholds lowered by up to 25%, depending on the member ID. Otherwise all members would
+     * snapshot at the same index, and would slow down or run out of space together.
      */
-    public SnapshotPolicy of(String member) {
-        // Names in a row have hashes in a row; multiplied by the golden ratio they lie far apart (Knuth, TAOCP 6.4).
-        double sooner = ((member.hashCode() * 0x9e3779b9) >>> 8) / (double) (1 << 26);
+    public SnapshotPolicy staggeredFor(String member) {
+        // Consecutive names have consecutive hashes; Fibonacci hashing spreads them out (Knuth, TAOCP 6.4).
+        double reduction = ((member.hashCode() * 0x9e3779b9) >>> 8) / (double) (1 << 26);
         return new SnapshotPolicy(
-                Math.max(1, (long) (entries * (1 - sooner))), Math.max(1, (long) (bytes * (1 - sooner))), keepEntries);
+                Math.max(1, (long) (entries * (1 - reduction))),
+                Math.max(1, (long) (bytes * (1 - reduction))),
+                retainedEntries);
     }
 
-    /**
-     * Returns the time to wait after this many failures in a row: 10 s, twice as long each time, at most 10 minutes.
-     */
-    static Duration pause(int failures) {
+    /** Returns the backoff after this many consecutive failures: 10 s, doubling up to 10 minutes. */
+    static Duration retryDelay(int failures) {
         return Duration.ofSeconds(Math.min(600, 10L << Math.min(6, failures - 1)));
     }
 }

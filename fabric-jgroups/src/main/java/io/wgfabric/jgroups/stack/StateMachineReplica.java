@@ -9,14 +9,14 @@ import java.util.function.Supplier;
 import org.jgroups.raft.StateMachine;
 
 /**
- * Applies the log to a state machine of jgroups-raft. An exception of the machine halts the member: stock jgroups-raft
- * reports it and goes on, and then this replica differs from the others for ever.
+ * Adapts a jgroups-raft state machine to a {@link Replica}. An exception from the state machine halts the member;
+ * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
  */
 public final class StateMachineReplica implements Replica {
     private static final System.Logger LOG = System.getLogger(StateMachineReplica.class.getName());
 
-    /** Stands for a machine's null, which the log does not carry. */
-    static final byte[] NO_ANSWER = {};
+    /** The sentinel for a null result, which the log cannot carry. */
+    static final byte[] NULL_RESULT = {};
 
     private final StateMachine machine;
 
@@ -27,14 +27,14 @@ public final class StateMachineReplica implements Replica {
     @Override
     public byte[] apply(long index, byte[] command) {
         try {
-            byte[] answer = machine.apply(command, 0, command.length, true);
-            return answer == null ? NO_ANSWER : answer;
+            byte[] result = machine.apply(command, 0, command.length, true);
+            return result == null ? NULL_RESULT : result;
         } catch (Exception e) {
             throw new IllegalStateException("the state machine failed at index " + index + ": " + e.getMessage(), e);
         }
     }
 
-    /** Writes the machine's content at once, since the next command changes it. */
+    /** Serializes the state eagerly, because the next command will modify it. */
     @Override
     public Supplier<byte[]> snapshot() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -1,4 +1,4 @@
-/** The consensus core on a JGroups stack: the protocol, its threads, requests that travel to the leader, transport. */
+/** The runtime around the Raft core: threads, request forwarding to the leader, and the JGroups protocol stack. */
 @NullMarked
 package io.wgfabric.jgroups.stack;
 

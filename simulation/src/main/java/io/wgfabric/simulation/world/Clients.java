@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.stack.Question;
+import io.wgfabric.jgroups.stack.PendingQuery;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -90,10 +90,10 @@ final class Clients {
         long atLeast = world.raft().highest();
         long revision = world.fabric().acknowledged();
         CompletableFuture<Void> unused = process.requests()
-                .ask(Question.Kind.READ, "", PATIENCE)
+                .query(PendingQuery.Kind.READ, "", PATIENCE)
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
-                        long applied = process.applier().applied();
+                        long applied = process.applier().appliedIndex();
                         long seen = process.replica().state().revision().number();
                         told.add(() -> {
                             readDone(member.id(), applied, atLeast);
@@ -112,9 +112,9 @@ final class Clients {
     }
 
     /** Asks for a change of the voters. */
-    void change(SimulatedProcess process, Question.Kind kind, String subject) {
+    void change(SimulatedProcess process, PendingQuery.Kind kind, String subject) {
         CompletableFuture<Void> unused = process.requests()
-                .ask(kind, subject, PATIENCE)
+                .query(kind, subject, PATIENCE)
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
                         changes++;

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.world;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.Question;
+import io.wgfabric.jgroups.stack.PendingQuery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,9 +114,9 @@ final class Director {
         long live = rest.voters().stream().filter(world::isIntact).count();
         int fewest = profile.whole() ? 2 : 0; // with a single voter there would be only one clock
         if (add && !subject.isLost()) {
-            world.clients().change(process, Question.Kind.ADD_VOTER, subject.id());
+            world.clients().change(process, PendingQuery.Kind.ADD_VOTER, subject.id());
         } else if (!add && live >= rest.quorumSize() && rest.voters().size() >= fewest) {
-            world.clients().change(process, Question.Kind.REMOVE_VOTER, subject.id());
+            world.clients().change(process, PendingQuery.Kind.REMOVE_VOTER, subject.id());
         }
     }
 

@@ -75,7 +75,7 @@ final class Healing {
                 return false;
             }
             leaders += process.core().role() == RaftCore.Role.LEADER ? 1 : 0;
-            if (process.applier().applied() < world.raft().highest()) {
+            if (process.applier().appliedIndex() < world.raft().highest()) {
                 return false;
             }
             if (digest != null && digest != process.replica().digest()) {

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.world;
 
-import io.wgfabric.jgroups.stack.Frame;
+import io.wgfabric.jgroups.stack.RaftFrame;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +25,8 @@ final class SimulatedNetwork {
             return bytes[1] <= 3;
         }
 
-        Frame frame() {
-            return Frame.decode(bytes, 0, bytes.length);
+        RaftFrame frame() {
+            return RaftFrame.decode(bytes, 0, bytes.length);
         }
     }
 

@@ -8,12 +8,12 @@ import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.Applier;
 import io.wgfabric.jgroups.stack.EffectRunner;
-import io.wgfabric.jgroups.stack.Frame;
 import io.wgfabric.jgroups.stack.FrameSender;
-import io.wgfabric.jgroups.stack.Mailbox;
-import io.wgfabric.jgroups.stack.Requests;
+import io.wgfabric.jgroups.stack.LogApplier;
+import io.wgfabric.jgroups.stack.PendingProposals;
+import io.wgfabric.jgroups.stack.RaftFrame;
+import io.wgfabric.jgroups.stack.RaftMailbox;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a member's process, from a start to its end: the classes of a real member put together as {@code Member}
  * does, but with one thread that the world lends. {@link #step} must agree with {@code RaftLoop}.
  */
-final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
+final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     private static final int MAILBOX = 256;
 
     private final SimulatedMember member;
@@ -38,9 +38,9 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     private final WriteAheadLog wal;
     private final RaftCore core;
     private final EffectRunner runner;
-    private final Mailbox mailbox = new Mailbox(MAILBOX);
-    private final Requests requests;
-    private final Applier applier;
+    private final RaftMailbox mailbox = new RaftMailbox(MAILBOX);
+    private final PendingProposals requests;
+    private final LogApplier applier;
     private final WorldReplica replica;
     private final WorldClock clock;
     private final ArrayDeque<Runnable> writes = new ArrayDeque<>();
@@ -52,7 +52,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     /** Whether it leads since this step, and has told nobody yet. */
     private boolean elected;
 
-    private Requests.@Nullable Leadership leadership;
+    private PendingProposals.@Nullable Leadership leadership;
     private int sent;
 
     SimulatedProcess(SimulatedMember member, World world, long seed) throws IOException {
@@ -70,7 +70,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
         core = new RaftCore(member.id(), world.profile().settings(), random::nextLong, restored);
         replica = world.newReplica(member.id());
         clock = new WorldClock(world, member, this);
-        requests = new Requests(
+        requests = new PendingProposals(
                 member.id(),
                 random.nextLong() | 1,
                 world.profile().pending(),
@@ -79,11 +79,11 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
                 Runnable::run,
                 member::nanos,
                 () -> "nobody answers");
-        applier = new Applier(
+        applier = new LogApplier(
                 replica,
                 requests,
                 wal.snapshots(),
-                world.profile().snapshots().of(member.id()),
+                world.profile().snapshots().staggeredFor(member.id()),
                 mailbox,
                 writes::add,
                 core::isSendingSnapshot,
@@ -125,11 +125,11 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
         return core;
     }
 
-    Requests requests() {
+    PendingProposals requests() {
         return requests;
     }
 
-    Applier applier() {
+    LogApplier applier() {
         return applier;
     }
 
@@ -146,13 +146,13 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     void receive(SimulatedNetwork.Flying flying) {
-        Frame frame = flying.frame();
-        if (frame instanceof Frame.Consensus consensus) {
+        RaftFrame frame = flying.frame();
+        if (frame instanceof RaftFrame.ConsensusMessage consensus) {
             mailbox.offer(new RaftEvent.MessageReceived(flying.from(), consensus.message()));
-        } else if (frame instanceof Frame.Datagram datagram) {
+        } else if (frame instanceof RaftFrame.Datagram datagram) {
             clock.told(flying.from(), datagram);
         } else {
-            requests.received(flying.from(), frame);
+            requests.handleFrame(flying.from(), frame);
         }
     }
 
@@ -189,7 +189,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
 
     /** Does what the applying thread does with all waiting entries. */
     void apply() {
-        applier.runWaiting();
+        applier.runPendingTasks();
     }
 
     /** Does one write for the thread that writes snapshots. */
@@ -204,7 +204,7 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     private long carryOut(RaftEffects effects) throws IOException {
         member.begin(effects);
         sent = 0;
-        long written = runner.carryOut(effects, core.commitIndex());
+        long written = runner.execute(effects, core.commitIndex());
         leads();
         promise(effects);
         if (core.lastIndex() != member.holding().last()) {
@@ -309,13 +309,13 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
         } else if (message instanceof RaftMessage.TimeoutNow) {
             world.raft().handsOver();
         }
-        send(to, new Frame.Consensus(message));
+        send(to, new RaftFrame.ConsensusMessage(message));
     }
 
     @Override
-    public boolean send(String to, Frame frame) {
+    public boolean send(String to, RaftFrame frame) {
         member.fuse().burn();
-        world.network().send(member.id(), to, Frame.encode(frame));
+        world.network().send(member.id(), to, RaftFrame.encode(frame));
         return true;
     }
 
@@ -325,27 +325,27 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     }
 
     @Override
-    public void stepped() {
-        Requests.Leadership now = new Requests.Leadership(core.term(), core.leader());
+    public void onStateChanged() {
+        PendingProposals.Leadership now = new PendingProposals.Leadership(core.term(), core.leader());
         if (!now.equals(leadership)) {
             leadership = now;
-            requests.leadership(now);
+            requests.onLeadershipChanged(now);
         }
     }
 
     @Override
-    public void committed(List<RaftEntry> entries) {
+    public void onCommitted(List<RaftEntry> entries) {
         applier.submit(entries);
     }
 
     @Override
-    public void refused(RaftEffects.RejectedProposal refused) {
-        requests.refused(refused);
+    public void onProposalRejected(RaftEffects.RejectedProposal refused) {
+        requests.onRejected(refused);
     }
 
     @Override
-    public void answered(RaftEffects.QueryResult answer) {
-        requests.answered(answer);
+    public void onQueryResult(RaftEffects.QueryResult answer) {
+        requests.onQueryResult(answer);
     }
 
     void connected(Set<String> members) {
@@ -356,6 +356,6 @@ final class SimulatedProcess implements EffectRunner.Surroundings, FrameSender {
     public String toString() {
         return member.id() + " " + core.role() + " term " + core.term() + " leader " + Objects.toString(core.leader())
                 + " log " + core.baseIndex() + ".." + core.lastIndex() + " commit " + core.commitIndex() + " applied "
-                + applier.applied() + " voters " + core.configuration();
+                + applier.appliedIndex() + " voters " + core.configuration();
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.world;
 
 import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.jgroups.stack.Applier;
+import io.wgfabric.jgroups.stack.LogApplier;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class Simulation {
     /** The loggers to silence. They are kept, because the JDK forgets the level of a logger that nobody has. */
     private static final List<Logger> QUIET =
-            List.of(Logger.getLogger(Applier.class.getName()), Logger.getLogger(ClusterClock.class.getName()));
+            List.of(Logger.getLogger(LogApplier.class.getName()), Logger.getLogger(ClusterClock.class.getName()));
 
     static {
         // They warn of each disk that fails and of each wrong clock, and here there are thousands.

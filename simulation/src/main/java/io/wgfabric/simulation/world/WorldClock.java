@@ -10,7 +10,7 @@ import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.jgroups.raft.RaftCore;
-import io.wgfabric.jgroups.stack.Frame;
+import io.wgfabric.jgroups.stack.RaftFrame;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -67,7 +67,7 @@ final class WorldClock {
     private void broadcast(byte[] datagram) {
         for (String other : world.ids()) {
             if (!other.equals(member.id())) {
-                process.send(other, new Frame.Datagram(datagram));
+                process.send(other, new RaftFrame.Datagram(datagram));
             }
         }
     }
@@ -79,7 +79,7 @@ final class WorldClock {
         }
     }
 
-    void told(String from, Frame.Datagram datagram) {
+    void told(String from, RaftFrame.Datagram datagram) {
         agreed.receive(from, datagram.bytes());
     }
 

@@ -21,16 +21,16 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code RAFT} protocol of jgroups-raft for its users, decided by {@link io.wgfabric.jgroups.raft.RaftCore}: it
- * takes RAFT's place in the stack and answers RAFT's questions, and none of RAFT's own log, election or commit code
- * runs. Needs no ELECTION and no REDIRECT above it.
+ * A drop-in replacement for the jgroups-raft {@code RAFT} protocol, backed by
+ * {@link io.wgfabric.jgroups.raft.RaftCore}. It takes RAFT's place in the stack and implements its API, but none of
+ * RAFT's own log, election or commit code runs. The ELECTION and REDIRECT protocols are not needed.
  */
 @MBean(description = "Raft, decided by a consensus core of its own")
-public final class FabricRaft extends RAFT {
-    private static final System.Logger LOG = System.getLogger(FabricRaft.class.getName());
+public final class FabricRaftProtocol extends RAFT {
+    private static final System.Logger LOG = System.getLogger(FabricRaftProtocol.class.getName());
 
-    /** The source of the answers that RAFT's public methods give. */
-    public interface Faces {
+    /** The operations to which RAFT's public methods delegate. */
+    public interface Backend {
         LogStatus status();
 
         long lastAppended();
@@ -46,18 +46,18 @@ public final class FabricRaft extends RAFT {
         CompletableFuture<Void> snapshot();
     }
 
-    private final Faces faces;
+    private final Backend backend;
     private volatile boolean running;
-    private Role told = Role.Learner;
+    private Role lastNotifiedRole = Role.Learner;
 
-    FabricRaft(String self, Faces faces) {
-        this.faces = faces;
-        // A subclass is looked up under RAFT's id, or its messages would be another protocol's.
+    FabricRaftProtocol(String self, Backend backend) {
+        this.backend = backend;
+        // Use RAFT's protocol ID; otherwise JGroups would treat this subclass as a different protocol.
         setId(ClassConfigurator.getProtocolId(RAFT.class));
         raftId(self);
     }
 
-    /** Starts without a call of RAFT's start, which would open its own log and run its own thread. */
+    /** Starts without calling RAFT's start method, which would open its own log and start its own thread. */
     @Override
     public void start() {
         running = true;
@@ -92,7 +92,7 @@ public final class FabricRaft extends RAFT {
         }
     }
 
-    /** Passes a message on. Members talk about the log beside JGroups, so there is nothing to take out. */
+    /** Passes the message up unchanged, because Raft traffic bypasses the JGroups stack. */
     @Override
     public Object up(Message message) {
         return up_prot.up(message);
@@ -103,9 +103,7 @@ public final class FabricRaft extends RAFT {
         up_prot.up(batch);
     }
 
-    /**
-     * Sets the state machine, which must happen before the log starts: a later one would have missed what was applied.
-     */
+    /** Sets the state machine. This must happen before the log starts, or it would miss applied entries. */
     @Override
     public RAFT stateMachine(@Nullable StateMachine machine) {
         if (running && machine != null) {
@@ -115,16 +113,19 @@ public final class FabricRaft extends RAFT {
         return this;
     }
 
-    /** Tells a new role to the listeners of jgroups-raft, which know no candidates; called by one thread at a time. */
-    void tellRole() {
-        Role now = switch (faces.status().role()) {
+    /**
+     * Notifies jgroups-raft role listeners if the role has changed; candidates are reported as followers. Must not be
+     * called concurrently.
+     */
+    void publishRoleChange() {
+        Role currentRole = switch (backend.status().role()) {
             case LEADER -> Role.Leader;
             case FOLLOWER, CANDIDATE -> Role.Follower;
             case LEARNER, HALTED -> Role.Learner;
         };
-        if (now != told) {
-            told = now;
-            notifyRoleChangeListeners(now);
+        if (currentRole != lastNotifiedRole) {
+            lastNotifiedRole = currentRole;
+            notifyRoleChangeListeners(currentRole);
         }
     }
 
@@ -135,9 +136,9 @@ public final class FabricRaft extends RAFT {
         if (member.equals(raft_id)) {
             return local_addr;
         }
-        View now = view;
-        if (now != null) {
-            for (Address address : now) {
+        View currentView = view;
+        if (currentView != null) {
+            for (Address address : currentView) {
                 if (member.equals(Utils.extractRaftId(address))) {
                     return address;
                 }
@@ -148,47 +149,47 @@ public final class FabricRaft extends RAFT {
 
     @Override
     public @Nullable Address leader() {
-        return address(faces.status().leader());
+        return address(backend.status().leader());
     }
 
     @Override
     public boolean isLeader() {
-        return faces.status().isLeader();
+        return backend.status().isLeader();
     }
 
     @Override
     public String role() {
-        return faces.status().role().name();
+        return backend.status().role().name();
     }
 
     @Override
     public long currentTerm() {
-        return faces.status().term();
+        return backend.status().term();
     }
 
     @Override
     public long commitIndex() {
-        return faces.status().commitIndex();
+        return backend.status().commitIndex();
     }
 
     @Override
     public long lastAppended() {
-        return faces.lastAppended();
+        return backend.lastAppended();
     }
 
-    /** Returns how many entries are in the log; older ones are in the snapshot. */
+    /** Returns the number of entries in the log, excluding those compacted into a snapshot. */
     @Override
     public long logSize() {
-        return faces.logSize();
+        return backend.logSize();
     }
 
-    /** Always throws, since the raft thread alone touches the log. */
+    /** Always throws, because only the Raft thread may access the log. */
     @Override
     public void logEntries(ObjLongConsumer<LogEntry> function) {
         throw new UnsupportedOperationException("the log is read by the member alone");
     }
 
-    /** Always throws, as {@link #logEntries} does. */
+    /** Always throws, like {@link #logEntries}. */
     @Override
     public long logSizeInBytes() {
         throw new UnsupportedOperationException("the log is read by the member alone");
@@ -196,23 +197,23 @@ public final class FabricRaft extends RAFT {
 
     @Override
     public List<String> members() {
-        return new ArrayList<>(faces.status().voters());
+        return new ArrayList<>(backend.status().voters());
     }
 
     @Override
     public int majority() {
-        return faces.status().voters().size() / 2 + 1;
+        return backend.status().voters().size() / 2 + 1;
     }
 
-    /** Appends a command on any member, through the leader. */
+    /** Appends a command, forwarding it to the leader if necessary. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, @Nullable Options options) {
         byte[] command = new byte[length];
         System.arraycopy(buffer, offset, command, 0, length);
-        return faces.append(command);
+        return backend.append(command);
     }
 
-    /** Appends a command, but refuses an internal one: those are the core's own business. */
+    /** Appends a command. Internal commands are rejected, because the core handles membership changes itself. */
     @Override
     public CompletableFuture<byte[]> setAsync(
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {
@@ -222,7 +223,7 @@ public final class FabricRaft extends RAFT {
         return setAsync(buffer, offset, length, options);
     }
 
-    /** Reads through the log, like a write: RAFT's own read was answered without a quorum. */
+    /** Reads through the log, like a write, because RAFT's own read path does not wait for a quorum. */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, @Nullable Options options) {
         return setAsync(buffer, offset, length, options);
@@ -230,21 +231,21 @@ public final class FabricRaft extends RAFT {
 
     @Override
     public CompletableFuture<byte[]> addServer(String name) {
-        return faces.addVoter(name);
+        return backend.addVoter(name);
     }
 
     @Override
     public CompletableFuture<byte[]> removeServer(String name) {
-        return faces.removeVoter(name);
+        return backend.removeVoter(name);
     }
 
     @Override
     public void snapshot() throws Exception {
-        faces.snapshot().get();
+        backend.snapshot().get();
     }
 
     @Override
     public CompletableFuture<Void> snapshotAsync() {
-        return faces.snapshot();
+        return backend.snapshot();
     }
 }

@@ -35,24 +35,24 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-class ApplierTest {
-    private final Mailbox mailbox = new Mailbox();
+class LogApplierTest {
+    private final RaftMailbox mailbox = new RaftMailbox();
     private final AtomicLong nanos = new AtomicLong(-5);
-    private final CountDownLatch applies = new CountDownLatch(1);
-    private final CountDownLatch encodes = new CountDownLatch(1);
+    private final CountDownLatch applyLatch = new CountDownLatch(1);
+    private final CountDownLatch encodeLatch = new CountDownLatch(1);
 
-    /** A replica that applies and encodes nothing before the test lets it go on. */
-    private final Replica slow = new Replica() {
+    /** A replica that blocks in apply and in snapshot encoding until the test releases it. */
+    private final Replica blockingReplica = new Replica() {
         @Override
         public byte[] apply(long index, byte[] command) {
-            await(applies);
+            await(applyLatch);
             return command;
         }
 
         @Override
         public Supplier<byte[]> snapshot() {
             return () -> {
-                await(encodes);
+                await(encodeLatch);
                 return new byte[1];
             };
         }
@@ -77,43 +77,43 @@ class ApplierTest {
     };
 
     @Test
-    void whileTooMuchWaitsToBeApplied_noEntriesComeIn_butHeartbeatsDo(@TempDir Path directory) throws Exception {
+    void applyBacklogBlocksEntriesButNotHeartbeats(@TempDir Path directory) throws Exception {
         byte[] large = new byte[1 << 20];
-        List<RaftEntry> many = LongStream.rangeClosed(1, 65)
+        List<RaftEntry> backlog = LongStream.rangeClosed(1, 65)
                 .mapToObj(index -> new RaftEntry(index, 1, RaftEntry.Kind.COMMAND, 1, index, large))
                 .toList();
-        RaftEvent entries = received(many.subList(0, 1));
+        RaftEvent entries = appendRequest(backlog.subList(0, 1));
         RaftEvent command = new RaftEvent.Proposal(1, "b", 1, 1, large);
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
-            Applier applier = applier(wal, Runnable::run);
-            mailbox.heed(applier::isBehind);
-            Thread applying = new Thread(applier);
-            applying.start();
+            LogApplier applier = applier(wal, Runnable::run);
+            mailbox.setBackpressure(applier::isBacklogged);
+            Thread applyThread = new Thread(applier);
+            applyThread.start();
             assertTrue(mailbox.offer(entries) && mailbox.offer(command));
-            applier.submit(many);
-            assertTrue(applier.isBehind());
+            applier.submit(backlog);
+            assertTrue(applier.isBacklogged());
             assertFalse(mailbox.offer(entries) || mailbox.offer(command));
-            assertTrue(mailbox.offer(received(List.of())), "a heartbeat");
-            applies.countDown();
+            assertTrue(mailbox.offer(appendRequest(List.of())), "a heartbeat");
+            applyLatch.countDown();
             await().atMost(Duration.ofSeconds(10)).until(() -> mailbox.offer(entries) && mailbox.offer(command));
             applier.stop();
-            applying.join(10_000);
+            applyThread.join(10_000);
         }
     }
 
     @Test
-    void whileASnapshotIsEncoded_commandsAreApplied_andItHasNoneOfThem(@TempDir Path directory) throws Exception {
+    void keepsApplyingWhileSnapshotIsEncoded(@TempDir Path directory) throws Exception {
         ExecutorService writer = Executors.newSingleThreadExecutor();
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
-            applies.countDown();
-            Applier applier = applier(wal, writer);
+            applyLatch.countDown();
+            LogApplier applier = applier(wal, writer);
             applier.submit(List.of(command(1)));
             CompletableFuture<Void> snapshot = applier.submitSnapshot();
             applier.submit(List.of(command(2)));
-            applier.runWaiting();
-            assertEquals(2, applier.applied());
+            applier.runPendingTasks();
+            assertEquals(2, applier.appliedIndex());
             assertFalse(snapshot.isDone());
-            encodes.countDown();
+            encodeLatch.countDown();
             snapshot.get(10, TimeUnit.SECONDS);
             SnapshotFiles.Stored stored = wal.snapshots().newest();
             assertEquals(1, stored == null ? 0 : stored.meta().index());
@@ -123,43 +123,42 @@ class ApplierTest {
     }
 
     @Test
-    void snapshotThatCannotBeWritten_isTriedAgainEverMoreSeldom_whileCommandsAreApplied(@TempDir Path directory)
-            throws Exception {
-        applies.countDown();
-        encodes.countDown();
+    void retriesFailedSnapshotWithBackoff(@TempDir Path directory) throws Exception {
+        applyLatch.countDown();
+        encodeLatch.countDown();
         AtomicInteger failures = new AtomicInteger();
-        Path inTheWay = directory.resolve(String.format(Locale.ROOT, "%020d.snapshot.tmp", 1));
+        Path obstacle = directory.resolve(String.format(Locale.ROOT, "%020d.snapshot.tmp", 1));
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
-            wal.measure(new FailuresOnly(failures));
-            Applier applier = applier(wal, Runnable::run);
-            Files.createDirectories(inTheWay.resolve("full"));
+            wal.measure(new FailureCountingMeter(failures));
+            LogApplier applier = applier(wal, Runnable::run);
+            Files.createDirectories(obstacle.resolve("full"));
             applier.submit(List.of(command(1)));
-            CompletableFuture<Void> asked = applier.submitSnapshot();
-            applier.runWaiting();
-            assertThrows(ExecutionException.class, () -> asked.get(10, TimeUnit.SECONDS));
-            applier.runWaiting();
-            for (int pause : new int[] {10, 20, 40, 80, 160, 320, 600, 600}) {
+            CompletableFuture<Void> snapshot = applier.submitSnapshot();
+            applier.runPendingTasks();
+            assertThrows(ExecutionException.class, () -> snapshot.get(10, TimeUnit.SECONDS));
+            applier.runPendingTasks();
+            for (int backoffSeconds : new int[] {10, 20, 40, 80, 160, 320, 600, 600}) {
                 int before = failures.get();
-                nanos.addAndGet(TimeUnit.SECONDS.toNanos(pause) - 1);
-                applier.runWaiting();
-                assertEquals(before, failures.get(), "before " + pause + " s are over");
+                nanos.addAndGet(TimeUnit.SECONDS.toNanos(backoffSeconds) - 1);
+                applier.runPendingTasks();
+                assertEquals(before, failures.get(), "before " + backoffSeconds + " s are over");
                 nanos.incrementAndGet();
-                applier.runWaiting();
-                applier.runWaiting();
-                assertEquals(before + 1, failures.get(), "after " + pause + " s");
+                applier.runPendingTasks();
+                applier.runPendingTasks();
+                assertEquals(before + 1, failures.get(), "after " + backoffSeconds + " s");
             }
             applier.submit(List.of(command(2)));
-            applier.runWaiting();
-            assertEquals(2, applier.applied());
+            applier.runPendingTasks();
+            assertEquals(2, applier.appliedIndex());
 
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(600));
-            applier.runWaiting();
+            applier.runPendingTasks();
             SnapshotFiles.Stored stored = wal.snapshots().newest();
             assertEquals(2, stored == null ? 0 : stored.meta().index(), "nothing is in the way of this one");
         }
     }
 
-    private record FailuresOnly(AtomicInteger failures) implements LogMetricsListener {
+    private record FailureCountingMeter(AtomicInteger failures) implements LogMetricsListener {
         @Override
         public void entriesWritten(int entries, long nanos) {}
 
@@ -176,25 +175,25 @@ class ApplierTest {
     }
 
     @Test
-    void membersTakeTheirSnapshotsAtDifferentEntries() {
-        SnapshotPolicy all = new SnapshotPolicy(20_000, 1 << 20, 100);
+    void snapshotThresholdsAreStaggeredAcrossMembers() {
+        SnapshotPolicy policy = new SnapshotPolicy(20_000, 1 << 20, 100);
         List<Long> entries = Stream.of("m1", "m2", "m3", "m4", "m5")
-                .map(member -> all.of(member).entries())
+                .map(member -> policy.staggeredFor(member).entries())
                 .sorted()
                 .toList();
         assertTrue(entries.get(0) >= 15_000 && entries.get(4) <= 20_000, entries.toString());
         for (int i = 1; i < entries.size(); i++) {
             assertTrue(entries.get(i) - entries.get(i - 1) > 500, entries.toString());
         }
-        assertEquals(1, new SnapshotPolicy(1, 1, 0).of("m1").entries());
+        assertEquals(1, new SnapshotPolicy(1, 1, 0).staggeredFor("m1").entries());
     }
 
-    private Applier applier(WriteAheadLog wal, Executor writer) {
-        Requests requests = new Requests(
+    private LogApplier applier(WriteAheadLog wal, Executor writer) {
+        PendingProposals proposals = new PendingProposals(
                 "a", 7, 10, (member, frame) -> true, mailbox, Runnable::run, System::nanoTime, () -> "nobody");
-        return new Applier(
-                slow,
-                requests,
+        return new LogApplier(
+                blockingReplica,
+                proposals,
                 wal.snapshots(),
                 new SnapshotPolicy(1000, Long.MAX_VALUE / 8, 0),
                 mailbox,
@@ -210,7 +209,7 @@ class ApplierTest {
         return new RaftEntry(index, 1, RaftEntry.Kind.COMMAND, 1, index, new byte[1]);
     }
 
-    private static RaftEvent received(List<RaftEntry> entries) {
+    private static RaftEvent appendRequest(List<RaftEntry> entries) {
         return new RaftEvent.MessageReceived("b", new RaftMessage.AppendRequest(1, 0, 0, 0, 0, entries));
     }
 }

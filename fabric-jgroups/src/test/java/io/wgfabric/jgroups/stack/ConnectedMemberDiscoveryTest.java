@@ -18,30 +18,30 @@ import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.util.Responses;
 import org.junit.jupiter.api.Test;
 
-class DirectoryTest {
+class ConnectedMemberDiscoveryTest {
     private final AtomicReference<Set<String>> connected = new AtomicReference<>(Set.of("a"));
-    private final Directory directory = new Directory("a", connected::get);
-    private final Set<String> asked = new ConcurrentSkipListSet<>();
+    private final ConnectedMemberDiscovery discovery = new ConnectedMemberDiscovery("a", connected::get);
+    private final Set<String> queried = new ConcurrentSkipListSet<>();
 
     @Test
-    void whoIsConnectedToNobody_waitsForNoAnswer() throws Exception {
-        ChannelTransport transport = new ChannelTransport(
+    void completesImmediatelyWithoutConnectedMembers() throws Exception {
+        JGroupsTransport transport = new JGroupsTransport(
                 "a",
-                (to, kind, content) -> asked.add(to),
+                (to, type, payload) -> queried.add(to),
                 new PeerAuthorizer(member -> true, () -> VoterConfiguration.NONE));
         try (JChannel channel =
-                new JChannel(transport, directory, new NAKACK2().useMcastXmit(false), new UNICAST3(), new GMS())) {
+                new JChannel(transport, discovery, new NAKACK2().useMcastXmit(false), new UNICAST3(), new GMS())) {
             channel.connect("directory-test");
-            assertTrue(isOver());
+            assertTrue(discoveryCompletesImmediately());
             connected.set(new TreeSet<>(List.of("a", "b", "c")));
-            assertFalse(isOver());
-            assertEquals(Set.of("b", "c"), asked);
+            assertFalse(discoveryCompletesImmediately());
+            assertEquals(Set.of("b", "c"), queried);
         }
     }
 
-    private boolean isOver() {
+    private boolean discoveryCompletesImmediately() {
         Responses responses = new Responses(true);
-        directory.findMembers(List.of(), true, responses);
+        discovery.findMembers(List.of(), true, responses);
         return responses.isDone();
     }
 }

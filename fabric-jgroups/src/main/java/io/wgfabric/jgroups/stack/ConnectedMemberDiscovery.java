@@ -9,12 +9,12 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.TCPPING;
 import org.jgroups.util.Responses;
 
-/** JGroups' discovery: it asks the members that are connected. */
-final class Directory extends TCPPING {
+/** A JGroups discovery protocol that queries only the members that are already connected. */
+final class ConnectedMemberDiscovery extends TCPPING {
     private final String self;
     private final Supplier<Set<String>> connected;
 
-    Directory(String self, Supplier<Set<String>> connected) {
+    ConnectedMemberDiscovery(String self, Supplier<Set<String>> connected) {
         this.self = self;
         this.connected = connected;
         this.initial_hosts_set_programmatically = true;
@@ -22,15 +22,15 @@ final class Directory extends TCPPING {
     }
 
     @Override
-    public void findMembers(List<Address> asked, boolean initial, Responses responses) {
+    public void findMembers(List<Address> targets, boolean initial, Responses responses) {
         initial_hosts = connected.get().stream()
                 .filter(member -> !member.equals(self))
                 .<PhysicalAddress>map(MemberAddress::new)
                 .toList();
         dynamic_hosts.clear();
-        super.findMembers(asked, initial, responses);
+        super.findMembers(targets, initial, responses);
         if (initial_hosts.isEmpty()) {
-            responses.done(); // Nobody was asked, and a member that starts alone need not wait for an answer.
+            responses.done(); // No member was queried, so do not wait for responses.
         }
     }
 }

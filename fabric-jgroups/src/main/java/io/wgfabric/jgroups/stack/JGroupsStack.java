@@ -15,19 +15,24 @@ import org.jgroups.protocols.pbcast.STABLE;
 import org.jgroups.stack.Protocol;
 
 /**
- * The JGroups stack above the connections between members, for users of its channel and of jgroups-raft's {@code RAFT}.
- * It makes views, and nothing of the log depends on them. It opens no port, and carries no objects but JGroups' own
- * lists ({@link MessageFilter}).
+ * Builds the JGroups protocol stack for users of the channel and of the jgroups-raft {@code RAFT} API. The stack runs
+ * over the connections between members and provides views, on which the log does not depend. It opens no port and
+ * accepts no objects other than JGroups' own digests and sequence number lists (see {@link JGroupsMessageFilter}).
  */
-final class Stack {
-    private Stack() {}
+final class JGroupsStack {
+    private JGroupsStack() {}
 
-    /** @param connected the members that can be reached now, by id */
-    static JChannel channel(String self, ChannelTransport transport, Supplier<Set<String>> connected, FabricRaft raft)
+    /**
+     * Creates an unconnected channel.
+     *
+     * @param connected supplies the IDs of the currently reachable members
+     */
+    static JChannel createChannel(
+            String self, JGroupsTransport transport, Supplier<Set<String>> connected, FabricRaftProtocol raft)
             throws Exception {
         JChannel channel = new JChannel(
                 transport,
-                new Directory(self, connected),
+                new ConnectedMemberDiscovery(self, connected),
                 new MERGE3().setMinInterval(1000).setMaxInterval(4000),
                 new FD_ALL3().setTimeout(6000).setInterval(1500),
                 new VERIFY_SUSPECT2().setTimeout(1000),

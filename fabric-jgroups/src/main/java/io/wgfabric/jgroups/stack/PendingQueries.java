@@ -1,0 +1,207 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
+import io.wgfabric.jgroups.raft.RaftEvent;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks reads and membership changes that await the leader's response, and passes other members' requests to the local
+ * core. Thread-safe.
+ */
+final class PendingQueries {
+    private static final long RETRY_NANOS = 50_000_000;
+    private static final long READ_RETRY_NANOS = 250_000_000;
+    private static final long CHANGE_RETRY_NANOS = 4 * RETRY_NANOS;
+
+    /** The member and request ID to which a result is sent; used as the token in core events. */
+    record Requester(String member, long requestId) {}
+
+    private final String self;
+    private final int maxPending;
+    private final FrameSender network;
+    private final RaftMailbox mailbox;
+    private final Executor callbackExecutor;
+    private final LongSupplier nanoClock;
+    private final AtomicLong requestIds;
+    private final Map<Long, PendingQuery> pending = new ConcurrentHashMap<>();
+    private volatile @Nullable String leader;
+    private volatile long appliedIndex;
+
+    /**
+     * Creates the tracker.
+     *
+     * @param initialId the value after which request IDs start; must differ for every incarnation
+     */
+    PendingQueries(
+            String self,
+            long initialId,
+            int maxPending,
+            FrameSender network,
+            RaftMailbox mailbox,
+            Executor callbackExecutor,
+            LongSupplier nanoClock) {
+        this.self = self;
+        this.requestIds = new AtomicLong(initialId);
+        this.maxPending = maxPending;
+        this.network = network;
+        this.mailbox = mailbox;
+        this.callbackExecutor = callbackExecutor;
+        this.nanoClock = nanoClock;
+    }
+
+    /**
+     * Registers a query and sends it to the leader.
+     *
+     * @throws LogException if too many queries are pending
+     */
+    PendingQuery submit(PendingQuery.Kind kind, String member, Duration timeout) {
+        if (pending.size() >= maxPending) {
+            throw new LogException(Outcome.NOT_APPLIED, "too many reads wait (" + maxPending + "); try again later");
+        }
+        long now = nanoClock.getAsLong();
+        PendingQuery query = new PendingQuery(requestIds.incrementAndGet(), kind, member, now + timeout.toNanos());
+        pending.put(query.requestId, query);
+        send(query, now);
+        return query;
+    }
+
+    boolean hasPending() {
+        return !pending.isEmpty();
+    }
+
+    private void send(PendingQuery query, long now) {
+        String to = leader;
+        if (to == null) {
+            query.nextAttemptNanos = now;
+            return;
+        }
+        query.nextAttemptNanos = now + (query.kind == PendingQuery.Kind.READ ? READ_RETRY_NANOS : CHANGE_RETRY_NANOS);
+        RaftFrame.QueryRequest request = new RaftFrame.QueryRequest(query.requestId, query.kind, query.member);
+        boolean sent = to.equals(self) ? handleRequest(self, request) : network.send(to, request);
+        if (sent) {
+            query.sent = true;
+        }
+    }
+
+    /** Passes a local or remote query to the local core. Returns false if the mailbox is full. */
+    boolean handleRequest(String from, RaftFrame.QueryRequest request) {
+        Requester token = new Requester(from, request.requestId());
+        RaftEvent event = switch (request.kind()) {
+            case READ -> new RaftEvent.ReadIndexRequest(from, token);
+            case ADD_VOTER -> new RaftEvent.MembershipChange(request.member(), true, token);
+            case REMOVE_VOTER -> new RaftEvent.MembershipChange(request.member(), false, token);
+        };
+        return mailbox.offer(event);
+    }
+
+    /** Routes a result from the local core to the member that requested it. */
+    void onResult(RaftEffects.QueryResult result) {
+        if (!(result.token() instanceof Requester requester)) {
+            return;
+        }
+        if (result.rejectReason() == RejectReason.IS_LEADER) {
+            mailbox.offer(new RaftEvent.TransferLeadership(null)); // the new leader will remove this member
+        }
+        RaftFrame.QueryResponse response =
+                new RaftFrame.QueryResponse(requester.requestId(), result.rejectReason(), result.index());
+        if (requester.member().equals(self)) {
+            handleResponse(response);
+        } else {
+            network.send(requester.member(), response);
+        }
+    }
+
+    /** Handles the leader's response to a query. */
+    void handleResponse(RaftFrame.QueryResponse response) {
+        PendingQuery query = pending.get(response.requestId());
+        if (query == null) {
+            return;
+        }
+        RejectReason reason = response.rejectReason();
+        if (reason == null) {
+            query.index = response.index();
+            completeIfApplied(query);
+        } else if (reason == RejectReason.LAST_VOTER) {
+            fail(query, new LogException(Outcome.NOT_APPLIED, "the last voter cannot be removed"));
+        } else {
+            query.lastRejection = reason.name();
+            query.nextAttemptNanos = Math.min(query.nextAttemptNanos, nanoClock.getAsLong() + RETRY_NANOS);
+        }
+    }
+
+    private void completeIfApplied(PendingQuery query) {
+        long index = query.index;
+        if (index >= 0 && appliedIndex >= index && pending.remove(query.requestId) != null) {
+            callbackExecutor.execute(() -> query.future.complete(null));
+        }
+    }
+
+    /** Called on the apply thread when all entries up to this index have been applied. */
+    void onAppliedUpTo(long index) {
+        appliedIndex = index;
+        pending.values().forEach(this::completeIfApplied);
+    }
+
+    void onLeaderChanged(@Nullable String newLeader) {
+        leader = newLeader;
+        long now = nanoClock.getAsLong();
+        for (PendingQuery query : pending.values()) {
+            if (query.index < 0) {
+                send(query, now);
+            }
+        }
+    }
+
+    /** Fails expired queries and retries the others when they are due. */
+    void tick(long now) {
+        for (PendingQuery query : pending.values()) {
+            if (query.deadlineNanos - now <= 0) {
+                expire(query);
+            } else if (query.index < 0 && query.nextAttemptNanos - now <= 0) {
+                send(query, now);
+            }
+        }
+    }
+
+    private void expire(PendingQuery query) {
+        String lastRejection = query.lastRejection;
+        String failure =
+                query.kind == PendingQuery.Kind.READ ? "no majority confirmed the read" : "the voters were not changed";
+        fail(
+                query,
+                new LogException(
+                        query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
+                        failure + " within the timeout"
+                                + (lastRejection == null ? "" : "; last refusal: " + lastRejection)));
+    }
+
+    /** Fails the queries that no leader can have executed. */
+    void rejectIfNoEffect(LogException cause) {
+        for (PendingQuery query : pending.values()) {
+            if (query.index < 0 && query.hasNoEffect()) {
+                fail(query, cause);
+            }
+        }
+    }
+
+    /** Fails all pending queries. */
+    void stop(Supplier<LogException> cause) {
+        pending.values().forEach(query -> fail(query, cause.get()));
+    }
+
+    void fail(PendingQuery query, LogException cause) {
+        if (pending.remove(query.requestId) != null) {
+            callbackExecutor.execute(() -> query.future.completeExceptionally(cause));
+        }
+    }
+}

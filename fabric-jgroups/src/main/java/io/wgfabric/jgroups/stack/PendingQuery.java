@@ -1,0 +1,53 @@
+package io.wgfabric.jgroups.stack;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A read or membership change that is resent to the leader until it responds. Queries are idempotent. */
+public final class PendingQuery {
+
+    /** The type of a query. The codes are part of the wire format and must not change. */
+    public enum Kind {
+        READ(1),
+        ADD_VOTER(2),
+        REMOVE_VOTER(3);
+
+        private final int code;
+
+        Kind(int code) {
+            this.code = code;
+        }
+
+        int code() {
+            return code;
+        }
+    }
+
+    final long requestId;
+    final Kind kind;
+    final String member;
+    final long deadlineNanos;
+    final CompletableFuture<Void> future = new CompletableFuture<>();
+
+    /** The time of the next attempt. */
+    volatile long nextAttemptNanos;
+    /** The index that must be applied locally, or -1 until the leader has responded. */
+    volatile long index = -1;
+
+    /** Whether a leader may have received the query. */
+    volatile boolean sent;
+
+    volatile @Nullable String lastRejection;
+
+    PendingQuery(long requestId, Kind kind, String member, long deadlineNanos) {
+        this.requestId = requestId;
+        this.kind = kind;
+        this.member = member;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Returns whether the query is known to have no effect, now or later. This is always true for a read. */
+    boolean hasNoEffect() {
+        return kind == Kind.READ || !sent;
+    }
+}

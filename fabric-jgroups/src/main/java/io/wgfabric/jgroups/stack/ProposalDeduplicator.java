@@ -1,0 +1,61 @@
+package io.wgfabric.jgroups.stack;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Deduplicates the commands that followers forward to this leader, so that each attempt is proposed only once.
+ * Duplicates occur because the network may repeat a message and because followers resend commands that may have been
+ * lost. Thread-safe.
+ */
+final class ProposalDeduplicator {
+    /**
+     * The number of commands to remember. It exceeds what a member can have in flight, so an evicted command is no
+     * longer pending.
+     */
+    static final int CAPACITY = 1 << 16;
+
+    /** Identifies a command across all its attempts. */
+    private record ProposalKey(long origin, long requestId) {}
+
+    /** The latest attempt received for a command. */
+    private static final class LatestAttempt {
+        long attemptId;
+        boolean rejected;
+    }
+
+    /** The action to take for a forwarded command. */
+    enum Decision {
+        PROPOSE,
+        REJECT_AGAIN,
+        DROP
+    }
+
+    private final Map<ProposalKey, LatestAttempt> latestAttempts = new LinkedHashMap<>();
+
+    synchronized Decision onReceived(long origin, long attemptId) {
+        ProposalKey key = new ProposalKey(origin, PendingProposals.requestIdOf(attemptId));
+        LatestAttempt latest = latestAttempts.get(key);
+        if (latest == null) {
+            latest = new LatestAttempt();
+            latestAttempts.put(key, latest);
+            if (latestAttempts.size() > CAPACITY) {
+                latestAttempts.remove(latestAttempts.keySet().iterator().next());
+            }
+        } else if (attemptId == latest.attemptId && latest.rejected) {
+            return Decision.REJECT_AGAIN;
+        } else if (attemptId <= latest.attemptId) {
+            return Decision.DROP;
+        }
+        latest.attemptId = attemptId;
+        latest.rejected = false;
+        return Decision.PROPOSE;
+    }
+
+    synchronized void onRejected(long origin, long attemptId) {
+        LatestAttempt latest = latestAttempts.get(new ProposalKey(origin, PendingProposals.requestIdOf(attemptId)));
+        if (latest != null && latest.attemptId == attemptId) {
+            latest.rejected = true;
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.LogStatus;
+import java.util.concurrent.CompletableFuture;
+
+/** Implements the operations of the jgroups-raft {@code RAFT} API by delegating to a {@link RaftNode}. */
+final class RaftProtocolAdapter implements FabricRaftProtocol.Backend {
+    private static final byte[] EMPTY_RESULT = {};
+
+    private final RaftNode node;
+
+    RaftProtocolAdapter(RaftNode node) {
+        this.node = node;
+    }
+
+    @Override
+    public LogStatus status() {
+        return node.status();
+    }
+
+    @Override
+    public long lastAppended() {
+        RaftLoop.PublishedState state = node.publishedState();
+        return state == null ? 0 : state.lastIndex();
+    }
+
+    @Override
+    public long logSize() {
+        RaftLoop.PublishedState state = node.publishedState();
+        return state == null ? 0 : state.lastIndex() - state.baseIndex();
+    }
+
+    @Override
+    public CompletableFuture<byte[]> append(byte[] command) {
+        return node.append(command, node.protocolCallTimeout()).thenApply(RaftProtocolAdapter::unwrapNull);
+    }
+
+    /** Converts the sentinel array back to the null that the state machine returned. */
+    @SuppressWarnings({"ReferenceEquality", "NullAway"})
+    private static byte[] unwrapNull(byte[] result) {
+        return result == StateMachineReplica.NULL_RESULT ? null : result;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> addVoter(String id) {
+        return node.addVoter(id, node.protocolCallTimeout()).thenApply(unused -> EMPTY_RESULT);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> removeVoter(String id) {
+        return node.removeVoter(id, node.protocolCallTimeout()).thenApply(unused -> EMPTY_RESULT);
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        return node.snapshot();
+    }
+}
