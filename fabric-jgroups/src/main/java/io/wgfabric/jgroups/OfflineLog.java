@@ -3,7 +3,7 @@ package io.wgfabric.jgroups;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.raft.PersistentState;
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.Closeable;
 import java.io.IOException;
@@ -44,8 +44,8 @@ public final class OfflineLog implements Closeable {
      * because a quorum may have acknowledged any of them.
      */
     public void replay(Replica replica) throws IOException {
-        PersistentState state = wal.restored();
-        SnapshotFiles.Stored snapshot = wal.snapshots().newest();
+        PersistentState state = wal.persistentState();
+        SnapshotStore.StoredSnapshot snapshot = wal.snapshots().latest();
         if (snapshot != null) {
             replica.restore(wal.snapshots().read(snapshot));
         }
@@ -66,7 +66,7 @@ public final class OfflineLog implements Closeable {
      * or in a new epoch, in which they cannot connect to this one. Idempotent.
      */
     public void forceSingleVoter() throws IOException {
-        wal.recover(self);
+        wal.forceSingleVoter(self);
     }
 
     /** Creates a log from a snapshot, with this member as the only voter. */

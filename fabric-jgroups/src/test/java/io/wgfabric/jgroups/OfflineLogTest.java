@@ -63,7 +63,7 @@ class OfflineLogTest {
     /** Writes a command directly to disk, as if the leader had crashed before any follower acknowledged it. */
     private void writeUncommitted(String id, String command) throws IOException {
         try (WriteAheadLog wal = WriteAheadLog.open(tempDir.resolve(id), WriteAheadLog.owner(cluster.name(), id))) {
-            PersistentState state = wal.restored();
+            PersistentState state = wal.persistentState();
             RaftEntry last = state.entries().get(state.entries().size() - 1);
             RaftEntry next = new RaftEntry(
                     last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, last.origin(), 99, command.getBytes(UTF_8));

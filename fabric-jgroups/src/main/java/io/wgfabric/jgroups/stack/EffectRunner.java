@@ -4,7 +4,7 @@ import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.List;
@@ -66,7 +66,7 @@ public final class EffectRunner {
         }
         RaftEffects.HardState state = effects.hardState();
         if (state != null) {
-            wal.vote(state);
+            wal.saveHardState(state);
         }
         for (RaftEffects.OutboundMessage outbound : effects.earlyMessages()) {
             callbacks.send(outbound.to(), outbound.message());
@@ -78,7 +78,7 @@ public final class EffectRunner {
         for (RaftEffects.OutboundMessage outbound : effects.messages()) {
             callbacks.send(outbound.to(), outbound.message());
         }
-        wal.snapshots().keep(effects.pinnedSnapshot());
+        wal.snapshots().pin(effects.pinnedSnapshot());
         for (RaftEffects.SnapshotChunk chunk : effects.chunks()) {
             send(chunk);
         }
@@ -92,8 +92,8 @@ public final class EffectRunner {
     }
 
     private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
-        byte[] data = wal.snapshots().piece(chunk.meta(), chunk.offset(), chunkBytes);
-        SnapshotFiles.Stored stored = wal.snapshots().find(chunk.meta());
+        byte[] data = wal.snapshots().readChunk(chunk.meta(), chunk.offset(), chunkBytes);
+        SnapshotStore.StoredSnapshot stored = wal.snapshots().find(chunk.meta());
         if (data != null && stored != null) {
             // otherwise a newer snapshot has replaced it, which the core will learn shortly
             RaftMessage message = new RaftMessage.SnapshotRequest(

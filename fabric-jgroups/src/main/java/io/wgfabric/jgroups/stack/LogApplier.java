@@ -5,7 +5,7 @@ import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -36,7 +36,7 @@ public final class LogApplier implements Runnable {
 
     private final Replica replica;
     private final PendingProposals proposals;
-    private final SnapshotFiles snapshotStore;
+    private final SnapshotStore snapshotStore;
     private final SnapshotPolicy policy;
     private final RaftMailbox mailbox;
     private final Executor writer;
@@ -68,7 +68,7 @@ public final class LogApplier implements Runnable {
     public LogApplier(
             Replica replica,
             PendingProposals proposals,
-            SnapshotFiles snapshotStore,
+            SnapshotStore snapshotStore,
             SnapshotPolicy policy,
             RaftMailbox mailbox,
             Executor writer,
@@ -88,7 +88,7 @@ public final class LogApplier implements Runnable {
 
     /** Restores the replica from the latest snapshot on disk. Must be called before the apply thread starts. */
     public void restore() throws IOException {
-        SnapshotFiles.Stored stored = snapshotStore.newest();
+        SnapshotStore.StoredSnapshot stored = snapshotStore.latest();
         if (stored != null) {
             install(stored.meta(), snapshotStore.read(stored));
         }
@@ -224,7 +224,7 @@ public final class LogApplier implements Runnable {
 
     private void writeSnapshot(SnapshotMeta meta, Supplier<byte[]> state, @Nullable CompletableFuture<Void> future) {
         try {
-            SnapshotFiles.Stored stored = snapshotStore.write(meta, state.get());
+            SnapshotStore.StoredSnapshot stored = snapshotStore.write(meta, state.get());
             if (stored.meta().equals(meta)) {
                 mailbox.put(new RaftEvent.SnapshotTaken(meta, stored.size(), meta.index() - policy.retainedEntries()));
             }

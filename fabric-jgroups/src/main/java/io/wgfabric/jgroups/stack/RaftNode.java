@@ -14,7 +14,7 @@ import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -196,14 +196,14 @@ public final class RaftNode implements ConnectionManager.Listener {
     private void open(Replica target) throws IOException {
         WriteAheadLog storage = WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self));
         wal = storage;
-        storage.measure(meter);
-        connections.setBootstrapId(storage.founding());
+        storage.setMeter(meter);
+        connections.setBootstrapId(storage.bootstrapId());
         connections.start();
         if (bootstrap && storage.isNew()) {
             bootstrapIfNoCluster(storage);
         }
         SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
-        RaftCore core = new RaftCore(self, settings, random::nextLong, storage.restored());
+        RaftCore core = new RaftCore(self, settings, random::nextLong, storage.persistentState());
         assignBootstrapId(storage, core.configuration());
         LogApplier logApplier = new LogApplier(
                 target,
@@ -253,9 +253,9 @@ public final class RaftNode implements ConnectionManager.Listener {
      * bootstrapped or restored the cluster.
      */
     private void assignBootstrapId(WriteAheadLog storage, VoterConfiguration configuration) throws IOException {
-        if (storage.founding() == 0 && configuration.equals(VoterConfiguration.of(List.of(self)))) {
+        if (storage.bootstrapId() == 0 && configuration.equals(VoterConfiguration.of(List.of(self)))) {
             long bootstrapId = new SecureRandom().nextLong() | 1;
-            storage.belongsTo(bootstrapId);
+            storage.saveBootstrapId(bootstrapId);
             connections.setBootstrapId(bootstrapId);
         }
     }
@@ -368,8 +368,8 @@ public final class RaftNode implements ConnectionManager.Listener {
         WriteAheadLog storage = wal;
         if (storage != null) {
             try {
-                if (storage.founding() == 0) {
-                    storage.belongsTo(connections.bootstrapId());
+                if (storage.bootstrapId() == 0) {
+                    storage.saveBootstrapId(connections.bootstrapId());
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -430,15 +430,15 @@ public final class RaftNode implements ConnectionManager.Listener {
         meter = newMeter;
         WriteAheadLog storage = wal;
         if (storage != null) {
-            storage.measure(newMeter);
+            storage.setMeter(newMeter);
         }
     }
 
     /** Returns the size of the latest snapshot, or 0 if there is none. */
     public long snapshotBytes() {
         WriteAheadLog storage = wal;
-        SnapshotFiles.Stored latest =
-                storage == null ? null : storage.snapshots().newest();
+        SnapshotStore.StoredSnapshot latest =
+                storage == null ? null : storage.snapshots().latest();
         return latest == null ? 0 : latest.size();
     }
 

@@ -6,27 +6,27 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The directory of one member, as far as the log needs it: files by their names, and explicit rules for what a crash
- * leaves of them. Nothing lasts before it was forced: bytes and lengths by {@link File#force}, names by {@link #sync}.
+ * The storage interface for a member's data directory, with explicit crash semantics. Nothing is durable until it is
+ * synced: contents and lengths by {@link File#force}, directory entries by {@link #sync}.
  *
- * <p>A file of a name that is not there is a {@link java.nio.file.NoSuchFileException}. {@code toString()} says where
- * it is, for messages.
+ * <p>Accessing a missing file throws {@link java.nio.file.NoSuchFileException}. {@code toString()} returns the
+ * location, for use in messages.
  */
 public interface Disk extends Closeable {
 
     /** A file that is open for writing. */
     interface File extends Closeable {
 
-        /** Writes all that remains in the buffer, behind what this method wrote before. */
+        /** Writes the buffer's remaining bytes at the current position and advances the position. */
         void write(ByteBuffer bytes) throws IOException;
 
-        /** Writes as {@link #write} does, but the next write begins at the same place. */
-        void trail(ByteBuffer bytes) throws IOException;
+        /** Writes like {@link #write} but does not advance the position, so the next write overwrites these bytes. */
+        void writeTrailer(ByteBuffer bytes) throws IOException;
 
         /**
-         * Waits until the written bytes and the file's length are on the disk; with {@code metadata} all the rest too.
-         * After a failure nobody knows what is there: Linux then takes it for written, and a second call returns at
-         * once.
+         * Blocks until the contents and length are durable, and all other metadata too if {@code metadata} is set.
+         * After a failure the on-disk state is unknown: Linux marks the pages as clean, so a second call returns
+         * immediately.
          */
         void force(boolean metadata) throws IOException;
     }
@@ -38,25 +38,25 @@ public interface Disk extends Closeable {
 
     long size(String name) throws IOException;
 
-    /** Returns how many more bytes fit on the disk. */
-    long free() throws IOException;
+    /** Returns the usable free space in bytes. */
+    long freeBytes() throws IOException;
 
     byte[] read(String name) throws IOException;
 
     /** Reads from a position until the buffer is full or the file ends. */
-    void read(String name, long position, ByteBuffer into) throws IOException;
+    void read(String name, long position, ByteBuffer buffer) throws IOException;
 
-    /** Makes a new file, which must not be there. */
+    /** Creates a file, which must not already exist. */
     File create(String name) throws IOException;
 
-    /** Opens a file that is there, to write from this position on. */
+    /** Opens an existing file for writing at this position. */
     File open(String name, long position) throws IOException;
 
-    /** Gives a file another name, at once, in place of a file that has it. */
+    /** Renames a file atomically, replacing the target if it exists. */
     void rename(String from, String to) throws IOException;
 
     void delete(String name) throws IOException;
 
-    /** Waits until all names that were made, changed or removed are so on the disk. */
+    /** Blocks until all file creations, renames and deletions are durable. */
     void sync() throws IOException;
 }

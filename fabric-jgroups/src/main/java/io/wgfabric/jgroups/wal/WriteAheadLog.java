@@ -14,59 +14,60 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a member keeps in its data directory: term and vote, log, snapshots. Every method returns after a sync, and
- * an {@link IOException} means that the member must halt. Used by one thread; {@link #snapshots()} by any.
+ * The durable Raft storage of a member: term and vote, log entries and snapshots. Every write is synced before the
+ * method returns, and an {@link IOException} means that the member must halt. Not thread-safe, except
+ * {@link #snapshots()}.
  */
 public final class WriteAheadLog implements Closeable {
     private static final System.Logger LOG = System.getLogger(WriteAheadLog.class.getName());
-    private static final String VOTE = "vote";
-    private static final String FOUNDING = "founding";
+    private static final String HARD_STATE_FILE = "vote";
+    private static final String BOOTSTRAP_ID_FILE = "founding";
 
     private final Disk disk;
-    private final VoteFile votes;
-    private final SegmentLog log;
-    private final SnapshotFiles snapshots;
+    private final HardStateFile hardState;
+    private final SegmentedLog log;
+    private final SnapshotStore snapshots;
     private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
     private WriteAheadLog(Disk disk, String owner, long segmentBytes) throws IOException {
         this.disk = disk;
-        for (String left : Durable.list(disk, Durable.TEMPORARY)) {
-            disk.delete(left); // a crash left it; it never counted
+        for (String tempFile : DurableFiles.list(disk, DurableFiles.TEMP_SUFFIX)) {
+            disk.delete(tempFile); // left by a crash and never part of the state
         }
-        // A process that was killed may have left names that were never synced; they count from now on.
+        // A killed process may have left unsynced directory entries; make them durable before relying on them.
         disk.sync();
-        boolean holds = !Durable.list(disk, SegmentLog.SUFFIX).isEmpty()
-                || !Durable.list(disk, SnapshotFiles.SUFFIX).isEmpty();
-        if (holds && !disk.exists(VOTE)) {
-            throw new DamagedException(disk + ": there is a log but term and vote are missing");
+        boolean hasData = !DurableFiles.list(disk, SegmentedLog.SUFFIX).isEmpty()
+                || !DurableFiles.list(disk, SnapshotStore.SUFFIX).isEmpty();
+        if (hasData && !disk.exists(HARD_STATE_FILE)) {
+            throw new CorruptDataException(disk + ": there is a log but term and vote are missing");
         }
-        this.votes = VoteFile.open(disk, VOTE, owner);
-        this.snapshots = new SnapshotFiles(disk);
-        this.log = new SegmentLog(disk, segmentBytes);
-        agree();
+        this.hardState = HardStateFile.open(disk, HARD_STATE_FILE, owner);
+        this.snapshots = new SnapshotStore(disk);
+        this.log = new SegmentedLog(disk, segmentBytes);
+        reconcileWithSnapshot();
     }
 
     /**
-     * Opens or creates the data directory, and takes it for this process alone.
+     * Opens or creates the data directory and locks it exclusively.
      *
-     * @param owner the owner of the data; those of another one are refused
+     * @param owner the expected owner of the data; another owner's data is rejected
      */
     public static WriteAheadLog open(Path directory, String owner) throws IOException {
-        WriteAheadLog wal = open(DirectoryDisk.open(directory), owner, SegmentLog.SEGMENT_BYTES);
-        if (wal.log.dropped() > Segment.MARK) {
+        WriteAheadLog wal = open(FileSystemDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
+        if (wal.log.droppedBytes() > SegmentFormat.SYNC_MARKER_BYTES) {
             LOG.log(
                     System.Logger.Level.INFO,
                     "{0}: a crash cut off the last write, of which nobody had been told; its {1} bytes are dropped",
                     directory,
-                    Integer.toString(wal.log.dropped()));
+                    Integer.toString(wal.log.droppedBytes()));
         }
         return wal;
     }
 
     /**
-     * Opens the data on a disk; the disk is closed with them.
+     * Opens the data on a disk, which is closed together with this log.
      *
-     * @param segmentBytes a file of the log that has grown to this size is followed by a new one
+     * @param segmentBytes the size at which a new log segment is started
      */
     public static WriteAheadLog open(Disk disk, String owner, long segmentBytes) throws IOException {
         try {
@@ -78,165 +79,164 @@ public final class WriteAheadLog implements Closeable {
     }
 
     /**
-     * Brings log and snapshot together after a crash between the two. The snapshot wins: what the log lacks or has with
-     * another term at the snapshot's index is void.
+     * Reconciles the log with the snapshot, which may disagree after a crash. The snapshot wins: the log is reset if it
+     * does not reach the snapshot's index or has a different term there.
      */
-    private void agree() throws IOException {
-        SnapshotFiles.Stored stored = snapshots.newest();
+    private void reconcileWithSnapshot() throws IOException {
+        SnapshotStore.StoredSnapshot stored = snapshots.latest();
         long index = stored == null ? 0 : stored.meta().index();
         if (log.baseIndex() > index) {
-            throw new DamagedException(disk + ": the log begins after index " + log.baseIndex()
+            throw new CorruptDataException(disk + ": the log begins after index " + log.baseIndex()
                     + " but the snapshot before it is " + (stored == null ? "missing" : "at index " + index));
         }
         if (stored == null) {
             return;
         }
-        boolean continues =
+        boolean matchesSnapshot =
                 log.lastIndex() >= index && log.termAt(index) == stored.meta().term();
-        if (!continues) {
+        if (!matchesSnapshot) {
             log.reset(index, stored.meta().term());
         }
     }
 
-    /** Returns the name of the owner of a member's data. */
+    /** Returns the owner string that ties a data directory to a cluster and member. */
     public static String owner(String cluster, String self) {
         return cluster + "/" + self;
     }
 
-    /** Returns the data that the core starts with. */
-    public PersistentState restored() {
-        SnapshotFiles.Stored stored = snapshots.newest();
-        // Only a bootstrap that was cut off leaves an entry with a term that was not written yet.
+    /** Returns the state from which the core starts. */
+    public PersistentState persistentState() {
+        SnapshotStore.StoredSnapshot stored = snapshots.latest();
+        // Only an interrupted bootstrap leaves an entry whose term has not been persisted yet.
         long lastTerm = log.termAt(log.lastIndex());
         return new PersistentState(
-                Math.max(votes.term(), lastTerm),
-                votes.term() >= lastTerm ? votes.vote() : null,
-                votes.probation() && (votes.term() >= lastTerm || stored != null),
+                Math.max(hardState.term(), lastTerm),
+                hardState.term() >= lastTerm ? hardState.vote() : null,
+                hardState.probation() && (hardState.term() >= lastTerm || stored != null),
                 stored == null ? SnapshotMeta.NONE : stored.meta(),
                 stored == null ? 0 : stored.size(),
                 log.baseIndex(),
                 log.baseTerm(),
                 List.copyOf(log.entries()),
-                log.commit());
+                log.commitIndex());
     }
 
-    /** Whether this member has never had a log, a snapshot or a term. */
+    /** Returns whether this member has never had a log entry, a snapshot or a term. */
     public boolean isNew() {
-        return votes.term() == 0 && log.lastIndex() == 0 && snapshots.newest() == null;
+        return hardState.term() == 0 && log.lastIndex() == 0 && snapshots.latest() == null;
     }
 
-    /** Returns the founding of the cluster to which the data belong, a random number; 0 before that is known. */
-    public long founding() throws IOException {
-        if (!disk.exists(FOUNDING)) {
+    /** Returns the random bootstrap ID of the cluster that the data belongs to, or 0 if it is not known yet. */
+    public long bootstrapId() throws IOException {
+        if (!disk.exists(BOOTSTRAP_ID_FILE)) {
             return 0;
         }
-        byte[] bytes = disk.read(FOUNDING);
-        if (bytes.length != 12 || ByteBuffer.wrap(bytes).getInt(8) != Durable.crc(bytes, 0, 8)) {
-            throw new DamagedException(disk + "/" + FOUNDING + " is damaged");
+        byte[] bytes = disk.read(BOOTSTRAP_ID_FILE);
+        if (bytes.length != 12 || ByteBuffer.wrap(bytes).getInt(8) != DurableFiles.crc(bytes, 0, 8)) {
+            throw new CorruptDataException(disk + "/" + BOOTSTRAP_ID_FILE + " is damaged");
         }
         return ByteBuffer.wrap(bytes).getLong();
     }
 
-    /** Stores for good to which founding the data belong. Unlike the rest, any thread may call it. */
-    public void belongsTo(long founding) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(12).putLong(founding);
-        Durable.replace(
-                disk, FOUNDING, bytes.putInt(Durable.crc(bytes.array(), 0, 8)).flip());
+    /** Durably stores the bootstrap ID. Unlike the other methods, it may be called from any thread. */
+    public void saveBootstrapId(long bootstrapId) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(12).putLong(bootstrapId);
+        DurableFiles.replace(
+                disk,
+                BOOTSTRAP_ID_FILE,
+                bytes.putInt(DurableFiles.crc(bytes.array(), 0, 8)).flip());
     }
 
-    /** Makes this member the only voter of a new cluster: the first entry of its log says so. */
+    /** Bootstraps a new cluster by writing a first entry that makes this member the only voter. */
     public void bootstrap(String self) throws IOException {
         if (!isNew()) {
             throw new IllegalStateException(disk + " has data already");
         }
         log.append(List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(List.of(self)))), 1);
-        votes.write(1, null);
+        hardState.write(1, null);
     }
 
-    /**
-     * Makes this member the only voter, with all that it has, at a term above all that it has seen. Repeated, it does
-     * nothing.
-     */
-    public void recover(String self) throws IOException {
-        VoterConfiguration alone = VoterConfiguration.of(List.of(self));
-        if (alone.equals(configuration())) {
+    /** Makes this member the only voter, keeping its log, in a term above all that it has seen. Idempotent. */
+    public void forceSingleVoter(String self) throws IOException {
+        VoterConfiguration singleVoter = VoterConfiguration.of(List.of(self));
+        if (singleVoter.equals(configuration())) {
             return;
         }
-        long term = Math.max(votes.term(), log.termAt(log.lastIndex())) + 1;
-        log.append(List.of(RaftEntry.configuration(log.lastIndex() + 1, term, alone)), log.commit());
-        votes.write(term, null);
+        long term = Math.max(hardState.term(), log.termAt(log.lastIndex())) + 1;
+        log.append(List.of(RaftEntry.configuration(log.lastIndex() + 1, term, singleVoter)), log.commitIndex());
+        hardState.write(term, null);
     }
 
-    /** Makes this member the only voter of a log that begins with a snapshot. */
+    /** Bootstraps a new cluster from a snapshot, with this member as the only voter. */
     public void bootstrap(String self, byte[] state) throws IOException {
         if (!isNew()) {
             throw new IllegalStateException(disk + " has data already");
         }
-        votes.write(1, null);
+        hardState.write(1, null);
         install(new SnapshotMeta(1, 1, VoterConfiguration.of(List.of(self))), state);
     }
 
-    public void vote(RaftEffects.HardState state) throws IOException {
-        votes.write(state.term(), state.vote(), state.probation());
+    public void saveHardState(RaftEffects.HardState state) throws IOException {
+        hardState.write(state.term(), state.vote(), state.probation());
     }
 
-    public void append(List<RaftEntry> entries, long commit) throws IOException {
-        long began = System.nanoTime();
-        log.append(entries, commit);
-        meter.entriesWritten(entries.size(), System.nanoTime() - began);
+    public void append(List<RaftEntry> entries, long commitIndex) throws IOException {
+        long startNanos = System.nanoTime();
+        log.append(entries, commitIndex);
+        meter.entriesWritten(entries.size(), System.nanoTime() - startNanos);
     }
 
-    /** Sets the meter that is told how long the disk takes. */
-    public void measure(LogMetricsListener newMeter) {
+    /** Sets the meter that records disk latencies. */
+    public void setMeter(LogMetricsListener newMeter) {
         meter = newMeter;
-        snapshots.measure(newMeter);
+        snapshots.setMeter(newMeter);
     }
 
-    /** Stores a snapshot that the leader sent; the log goes on after it. */
+    /** Stores a snapshot received from the leader; the log continues after it. */
     public void install(SnapshotMeta meta, byte[] state) throws IOException {
-        SnapshotFiles.Stored stored = snapshots.newest();
+        SnapshotStore.StoredSnapshot stored = snapshots.latest();
         if (stored == null || stored.meta().index() < meta.index()) {
             snapshots.replace(meta, state);
         }
-        agree();
+        reconcileWithSnapshot();
     }
 
-    /** Drops entries at and before this index; a snapshot must contain them. */
+    /** Discards the entries up to and including this index, as far as a snapshot covers them. */
     public void compactTo(long index) throws IOException {
-        SnapshotFiles.Stored stored = snapshots.newest();
+        SnapshotStore.StoredSnapshot stored = snapshots.latest();
         log.compactTo(Math.min(index, stored == null ? 0 : stored.meta().index()));
     }
 
-    public SnapshotFiles snapshots() {
+    public SnapshotStore snapshots() {
         return snapshots;
     }
 
-    SegmentLog log() {
+    SegmentedLog log() {
         return log;
     }
 
-    VoteFile votes() {
-        return votes;
+    HardStateFile hardState() {
+        return hardState;
     }
 
-    /** The newest configuration, known to be committed or not. */
+    /** Returns the latest configuration, committed or not. */
     public VoterConfiguration configuration() {
-        VoterConfiguration newest = configurationAt(log.lastIndex());
-        return newest == null ? VoterConfiguration.NONE : newest;
+        VoterConfiguration latest = configurationAt(log.lastIndex());
+        return latest == null ? VoterConfiguration.NONE : latest;
     }
 
     @Nullable VoterConfiguration configurationAt(long index) {
-        VoterConfiguration found = null;
-        SnapshotFiles.Stored stored = snapshots.newest();
+        VoterConfiguration configuration = null;
+        SnapshotStore.StoredSnapshot stored = snapshots.latest();
         if (stored != null) {
-            found = stored.meta().configuration();
+            configuration = stored.meta().configuration();
         }
         for (RaftEntry entry : log.entries()) {
             if (entry.index() <= index && entry.kind() == RaftEntry.Kind.CONFIGURATION) {
-                found = VoterConfiguration.decode(entry.data());
+                configuration = VoterConfiguration.decode(entry.data());
             }
         }
-        return found;
+        return configuration;
     }
 
     @Override

@@ -1,4 +1,4 @@
-/** The data that a member keeps on disk: term and vote, the write-ahead log, snapshots. */
+/** Durable Raft storage: term and vote, the write-ahead log and snapshots. */
 @NullMarked
 package io.wgfabric.jgroups.wal;
 

@@ -12,7 +12,7 @@ import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.scenario.ScenarioNetwork.Envelope;
 import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -86,11 +86,11 @@ final class FabricScenarioMember implements ScenarioMember {
         if (wal.isNew() && voters.equals(List.of(id))) {
             wal.bootstrap(id);
         }
-        PersistentState state = wal.restored();
+        PersistentState state = wal.persistentState();
         // Timeouts are long, so that the test decides when elections start, and distinct, so that elections terminate.
         long offset = 20L * (id.charAt(0) % 8);
         this.core = new RaftCore(id, SETTINGS, bound -> bound - 1 - offset, state);
-        SnapshotFiles.Stored stored = wal.snapshots().newest();
+        SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
         if (stored != null) {
             restore(stored.meta(), wal.snapshots().read(stored));
         }
@@ -129,7 +129,7 @@ final class FabricScenarioMember implements ScenarioMember {
         RaftEffects.HardState state = effects.hardState();
         if (state != null) {
             beforeDiskWrite();
-            wal.vote(state);
+            wal.saveHardState(state);
         }
         effects.earlyMessages().forEach(send -> send(send.to(), send.message()));
         List<RaftEntry> entries = effects.entries();
@@ -249,8 +249,8 @@ final class FabricScenarioMember implements ScenarioMember {
     }
 
     private void send(RaftEffects.SnapshotChunk chunk) throws IOException {
-        byte[] data = wal.snapshots().piece(chunk.meta(), chunk.offset(), CHUNK_BYTES);
-        SnapshotFiles.Stored stored = wal.snapshots().newest();
+        byte[] data = wal.snapshots().readChunk(chunk.meta(), chunk.offset(), CHUNK_BYTES);
+        SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
         if (data != null && stored != null) {
             send(
                     chunk.to(),
@@ -385,7 +385,7 @@ final class FabricScenarioMember implements ScenarioMember {
         try {
             machine.writeTo(new DataOutputStream(bytes));
             beforeDiskWrite();
-            SnapshotFiles.Stored stored = wal.snapshots().write(meta, bytes.toByteArray());
+            SnapshotStore.StoredSnapshot stored = wal.snapshots().write(meta, bytes.toByteArray());
             step(List.of(new RaftEvent.SnapshotTaken(meta, stored.size(), meta.index())));
             beforeDiskWrite();
             wal.compactTo(core.baseIndex());

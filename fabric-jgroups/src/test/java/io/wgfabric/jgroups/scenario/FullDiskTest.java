@@ -31,16 +31,16 @@ class FullDiskTest {
             IOException failure =
                     assertThrows(IOException.class, () -> wal.snapshots().write(SNAPSHOT, large));
             assertTrue(String.valueOf(failure.getMessage()).contains("more than half"), failure.getMessage());
-            assertNull(wal.snapshots().newest());
+            assertNull(wal.snapshots().latest());
             wal.append(List.of(RaftEntry.noop(2, 1)), 0);
 
             disk.fill();
             assertThrows(IOException.class, () -> wal.snapshots().write(SNAPSHOT, new byte[5000]));
             disk.free();
             wal.snapshots().write(SNAPSHOT, new byte[5000]);
-            assertNotNull(wal.snapshots().newest());
+            assertNotNull(wal.snapshots().latest());
             wal.append(List.of(RaftEntry.noop(3, 1)), 0);
-            assertEquals(3, wal.restored().entries().size());
+            assertEquals(3, wal.persistentState().entries().size());
         }
     }
 }

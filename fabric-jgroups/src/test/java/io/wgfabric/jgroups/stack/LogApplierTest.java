@@ -11,7 +11,7 @@ import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +115,7 @@ class LogApplierTest {
             assertFalse(snapshot.isDone());
             encodeLatch.countDown();
             snapshot.get(10, TimeUnit.SECONDS);
-            SnapshotFiles.Stored stored = wal.snapshots().newest();
+            SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
             assertEquals(1, stored == null ? 0 : stored.meta().index());
         } finally {
             writer.shutdownNow();
@@ -129,7 +129,7 @@ class LogApplierTest {
         AtomicInteger failures = new AtomicInteger();
         Path obstacle = directory.resolve(String.format(Locale.ROOT, "%020d.snapshot.tmp", 1));
         try (WriteAheadLog wal = WriteAheadLog.open(directory, "test")) {
-            wal.measure(new FailureCountingMeter(failures));
+            wal.setMeter(new FailureCountingMeter(failures));
             LogApplier applier = applier(wal, Runnable::run);
             Files.createDirectories(obstacle.resolve("full"));
             applier.submit(List.of(command(1)));
@@ -153,7 +153,7 @@ class LogApplierTest {
 
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(600));
             applier.runPendingTasks();
-            SnapshotFiles.Stored stored = wal.snapshots().newest();
+            SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
             assertEquals(2, stored == null ? 0 : stored.meta().index(), "nothing is in the way of this one");
         }
     }

@@ -47,7 +47,7 @@ class WriteAheadLogTest {
         return entries;
     }
 
-    private Path segment() throws IOException {
+    private Path lastSegment() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(".wal"))
                     .sorted()
@@ -57,211 +57,213 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void whatWasAppended_isThereAfterARestart() throws IOException {
+    void appendedEntriesSurviveRestart() throws IOException {
         try (WriteAheadLog wal = open()) {
-            wal.vote(new HardState(3, "b"));
+            wal.saveHardState(new HardState(3, "b"));
             wal.append(commands(1, 3, 2), 0);
             wal.append(commands(4, 5, 3), 3);
             wal.append(commands(5, 6, 4), 4);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState restored = wal.restored();
-            assertEquals(4, restored.term(), "the term of the last entry at least");
+            PersistentState loaded = wal.persistentState();
+            assertEquals(4, loaded.term(), "the term of the last entry at least");
             assertEquals(
                     List.of(2L, 2L, 2L, 3L, 4L, 4L),
-                    restored.entries().stream().map(RaftEntry::term).toList());
-            assertArrayEquals(command(5, 4).data(), restored.entries().get(4).data());
-            assertEquals(7, restored.entries().get(4).origin());
-            assertEquals(4, restored.commitIndex());
+                    loaded.entries().stream().map(RaftEntry::term).toList());
+            assertArrayEquals(command(5, 4).data(), loaded.entries().get(4).data());
+            assertEquals(7, loaded.entries().get(4).origin());
+            assertEquals(4, loaded.commitIndex());
         }
     }
 
     @Test
-    void recoveredLog_hasOneVoter_aboveEveryTerm_andRecoversOnce() throws IOException {
+    void forceSingleVoterRaisesTermAndIsIdempotent() throws IOException {
         try (WriteAheadLog wal = open()) {
-            wal.vote(new HardState(1, null));
+            wal.saveHardState(new HardState(1, null));
             wal.append(List.of(RaftEntry.configuration(1, 1, ABC)), 0);
             wal.append(commands(2, 3, 4), 2);
-            wal.vote(new HardState(9, "b"));
-            wal.recover("a");
-            wal.recover("a");
+            wal.saveHardState(new HardState(9, "b"));
+            wal.forceSingleVoter("a");
+            wal.forceSingleVoter("a");
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState restored = wal.restored();
-            assertEquals(10, restored.term());
-            assertNull(restored.vote());
-            assertEquals(4, restored.entries().size());
-            assertEquals(10, restored.entries().get(3).term());
+            PersistentState loaded = wal.persistentState();
+            assertEquals(10, loaded.term());
+            assertNull(loaded.vote());
+            assertEquals(4, loaded.entries().size());
+            assertEquals(10, loaded.entries().get(3).term());
             assertEquals(VoterConfiguration.of(List.of("a")), wal.configuration());
         }
     }
 
     @Test
-    void recoveryCutOffBetweenLogAndTerm_isWhole() throws IOException {
+    void forceSingleVoterSurvivesCrashBeforeTermIsWritten() throws IOException {
         byte[] voteBefore;
         try (WriteAheadLog wal = open()) {
-            wal.vote(new HardState(3, "b"));
+            wal.saveHardState(new HardState(3, "b"));
             wal.append(List.of(RaftEntry.configuration(1, 1, ABC)), 1);
             voteBefore = Files.readAllBytes(directory.resolve("vote"));
-            wal.recover("a");
+            wal.forceSingleVoter("a");
         }
         Files.write(directory.resolve("vote"), voteBefore);
         try (WriteAheadLog wal = open()) {
-            wal.recover("a");
-            assertEquals(4, wal.restored().term());
-            assertNull(wal.restored().vote(), "the vote of term 3 is not one of term 4");
-            assertEquals(2, wal.restored().entries().size());
+            wal.forceSingleVoter("a");
+            assertEquals(4, wal.persistentState().term());
+            assertNull(wal.persistentState().vote(), "the vote of term 3 is not one of term 4");
+            assertEquals(2, wal.persistentState().entries().size());
         }
     }
 
     @Test
-    void tornTail_isCut() throws IOException {
+    void truncatesTornTail() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 2, 1), 0);
         }
-        Path file = segment();
-        byte[] whole = Files.readAllBytes(file);
+        Path file = lastSegment();
+        byte[] original = Files.readAllBytes(file);
         try (WriteAheadLog wal = open()) {
             wal.append(commands(3, 4, 1), 0);
         }
-        byte[] longer = Files.readAllBytes(file);
-        for (int length = whole.length; length < longer.length - Segment.MARK; length += 7) {
+        byte[] extended = Files.readAllBytes(file);
+        for (int length = original.length; length < extended.length - SegmentFormat.SYNC_MARKER_BYTES; length += 7) {
             byte[] torn = new byte[length];
-            System.arraycopy(longer, 0, torn, 0, length);
+            System.arraycopy(extended, 0, torn, 0, length);
             Files.write(file, torn);
             try (WriteAheadLog wal = open()) {
-                assertEquals(2, wal.restored().entries().size(), "cut at " + length);
+                assertEquals(2, wal.persistentState().entries().size(), "cut at " + length);
             }
-            assertEquals(whole.length, Files.size(file));
+            assertEquals(original.length, Files.size(file));
         }
-        byte[] zeros = longer.clone();
-        Arrays.fill(zeros, whole.length + 40, zeros.length, (byte) 0);
+        byte[] zeros = extended.clone();
+        Arrays.fill(zeros, original.length + 40, zeros.length, (byte) 0);
         Files.write(file, zeros);
         try (WriteAheadLog wal = open()) {
-            assertEquals(2, wal.restored().entries().size());
+            assertEquals(2, wal.persistentState().entries().size());
             wal.append(commands(3, 3, 1), 0);
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(3, wal.restored().entries().size());
+            assertEquals(3, wal.persistentState().entries().size());
         }
     }
 
-    /** A disk writes the pages of one sync in any order, so a power failure may take any of them. */
+    /** A disk may write the pages of one sync in any order, so a power failure can lose any of them. */
     @Test
-    void whateverIsMissingOfAWriteThatWasNeverSynced_theWriteIsDropped() throws IOException {
+    void discardsUnsyncedWriteWithAnyPagesMissing() throws IOException {
         int page = 512;
         byte[] synced;
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 2, 1), 0);
-            synced = Files.readAllBytes(segment());
+            synced = Files.readAllBytes(lastSegment());
             byte[] large = "some text ".repeat(200).getBytes(UTF_8);
             wal.append(List.of(new RaftEntry(3, 1, RaftEntry.Kind.COMMAND, 7, 3, large)), 0);
         }
-        Path file = segment();
-        byte[] whole = withoutMark(Files.readAllBytes(file));
-        int begins = synced.length - Segment.MARK;
+        Path file = lastSegment();
+        byte[] original = withoutSyncMarker(Files.readAllBytes(file));
+        int frameStart = synced.length - SegmentFormat.SYNC_MARKER_BYTES;
         for (int missing = 1; missing < 1 << 5; missing++) {
-            byte[] zeros = whole.clone();
-            byte[] strange = whole.clone();
-            for (int at = begins; at < whole.length; at++) {
-                if ((missing & (1 << (at / page))) != 0) {
-                    zeros[at] = at < synced.length ? synced[at] : 0;
-                    strange[at] = (byte) (37 * at);
+            byte[] zeros = original.clone();
+            byte[] garbage = original.clone();
+            for (int offset = frameStart; offset < original.length; offset++) {
+                if ((missing & (1 << (offset / page))) != 0) {
+                    zeros[offset] = offset < synced.length ? synced[offset] : 0;
+                    garbage[offset] = (byte) (37 * offset);
                 }
             }
-            for (byte[] left : List.of(zeros, strange)) {
-                Files.write(file, left);
+            for (byte[] contents : List.of(zeros, garbage)) {
+                Files.write(file, contents);
                 try (WriteAheadLog wal = open()) {
                     assertEquals(
-                            2, wal.restored().entries().size(), "missing pages " + Integer.toBinaryString(missing));
+                            2,
+                            wal.persistentState().entries().size(),
+                            "missing pages " + Integer.toBinaryString(missing));
                     wal.append(commands(3, 3, 1), 0);
                 }
                 try (WriteAheadLog wal = open()) {
-                    assertEquals(3, wal.restored().entries().size());
+                    assertEquals(3, wal.persistentState().entries().size());
                 }
             }
         }
     }
 
-    private static byte[] withoutMark(byte[] segment) {
-        return Arrays.copyOf(segment, segment.length - Segment.MARK);
+    private static byte[] withoutSyncMarker(byte[] segment) {
+        return Arrays.copyOf(segment, segment.length - SegmentFormat.SYNC_MARKER_BYTES);
     }
 
     @Test
-    void pageThatIsMissingInWhatWasSynced_isRefused() throws IOException {
+    void rejectsCorruptPageInSyncedFrame() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.append(List.of(new RaftEntry(1, 1, RaftEntry.Kind.COMMAND, 7, 1, new byte[5000])), 0);
         }
-        Path file = segment();
+        Path file = lastSegment();
         byte[] bytes = Files.readAllBytes(file);
         Arrays.fill(bytes, 512, 1024, (byte) 1);
         Files.write(file, bytes);
-        assertThrows(DamagedException.class, this::open, "the mark behind the last frame says that it was synced");
+        assertThrows(CorruptDataException.class, this::open, "the mark behind the last frame says that it was synced");
     }
 
     @Test
-    void flippedBit_isRefused_whereverItIs() throws IOException {
+    void detectsBitFlipAnywhereInSegment() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 2, 1), 0);
             wal.append(commands(3, 4, 1), 2);
         }
-        Path file = segment();
-        byte[] good = Files.readAllBytes(file);
-        for (int at = 0; at < good.length; at += 3) {
-            byte[] bad = good.clone();
-            bad[at] ^= 0x10;
-            Files.write(file, bad);
-            if (at < good.length - Segment.MARK) {
-                IOException refused = assertThrows(IOException.class, this::open, "flipped at " + at);
-                assertTrue(String.valueOf(refused.getMessage()).contains("let it join"), refused.getMessage());
+        Path file = lastSegment();
+        byte[] original = Files.readAllBytes(file);
+        for (int offset = 0; offset < original.length; offset += 3) {
+            byte[] corrupt = original.clone();
+            corrupt[offset] ^= 0x10;
+            Files.write(file, corrupt);
+            if (offset < original.length - SegmentFormat.SYNC_MARKER_BYTES) {
+                IOException failure = assertThrows(IOException.class, this::open, "flipped at " + offset);
+                assertTrue(String.valueOf(failure.getMessage()).contains("let it join"), failure.getMessage());
             } else {
                 try (WriteAheadLog wal = open()) {
-                    assertEquals(4, wal.restored().entries().size(), "a mark holds nothing");
+                    assertEquals(4, wal.persistentState().entries().size(), "a mark holds nothing");
                 }
             }
         }
     }
 
     @Test
-    void termNeverGoesBack_andAVoteStays() throws IOException {
+    void rejectsLowerTermAndChangedVote() throws IOException {
         try (WriteAheadLog wal = open()) {
-            wal.vote(new HardState(5, "b"));
-            assertThrows(IllegalArgumentException.class, () -> wal.vote(new HardState(4, null)));
-            assertThrows(IllegalArgumentException.class, () -> wal.vote(new HardState(5, "c")));
-            assertThrows(IllegalArgumentException.class, () -> wal.vote(new HardState(5, null)));
+            wal.saveHardState(new HardState(5, "b"));
+            assertThrows(IllegalArgumentException.class, () -> wal.saveHardState(new HardState(4, null)));
+            assertThrows(IllegalArgumentException.class, () -> wal.saveHardState(new HardState(5, "c")));
+            assertThrows(IllegalArgumentException.class, () -> wal.saveHardState(new HardState(5, null)));
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(5, wal.restored().term());
-            assertEquals("b", wal.restored().vote());
+            assertEquals(5, wal.persistentState().term());
+            assertEquals("b", wal.persistentState().vote());
         }
     }
 
     @Test
-    void damagedVote_andMissingVote_areRefused() throws IOException {
+    void rejectsCorruptOrMissingVoteFile() throws IOException {
         try (WriteAheadLog wal = open()) {
-            wal.vote(new HardState(5, "b"));
+            wal.saveHardState(new HardState(5, "b"));
         }
         Path file = directory.resolve("vote");
-        byte[] good = Files.readAllBytes(file);
-        for (int at = 0; at < good.length; at++) {
-            byte[] bad = good.clone();
-            bad[at] ^= 1;
-            Files.write(file, bad);
-            assertThrows(IOException.class, this::open, "flipped at " + at);
+        byte[] original = Files.readAllBytes(file);
+        for (int offset = 0; offset < original.length; offset++) {
+            byte[] corrupt = original.clone();
+            corrupt[offset] ^= 1;
+            Files.write(file, corrupt);
+            assertThrows(IOException.class, this::open, "flipped at " + offset);
         }
         Files.delete(file);
-        assertThrows(DamagedException.class, this::open);
+        assertThrows(CorruptDataException.class, this::open);
     }
 
     @Test
-    void anotherMembersData_areRefused() throws IOException {
+    void rejectsDataOfAnotherMember() throws IOException {
         open().close();
-        IOException refused = assertThrows(IOException.class, () -> WriteAheadLog.open(directory, "cluster/b"));
-        assertTrue(String.valueOf(refused.getMessage()).contains("belong to 'cluster/a'"), refused.getMessage());
+        IOException failure = assertThrows(IOException.class, () -> WriteAheadLog.open(directory, "cluster/b"));
+        assertTrue(String.valueOf(failure.getMessage()).contains("belong to 'cluster/a'"), failure.getMessage());
     }
 
     @Test
-    void twoProcesses_cannotShareADirectory() throws IOException {
+    void locksDataDirectory() throws IOException {
         try (WriteAheadLog wal = open()) {
             assertTrue(wal.isNew());
             assertThrows(IOException.class, this::open);
@@ -269,7 +271,7 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void snapshotCarriesItsIndex_andTheLogGoesOnAfterIt() throws IOException {
+    void restoresSnapshotAndFollowingEntries() throws IOException {
         byte[] state = "state".getBytes(UTF_8);
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 10, 1), 0);
@@ -278,16 +280,16 @@ class WriteAheadLogTest {
             wal.append(commands(11, 12, 2), 11);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState restored = wal.restored();
-            assertEquals(new SnapshotMeta(8, 1, ABC), restored.snapshot());
-            assertEquals(12, restored.baseIndex() + restored.entries().size());
-            SnapshotFiles.Stored stored = wal.snapshots().newest();
+            PersistentState loaded = wal.persistentState();
+            assertEquals(new SnapshotMeta(8, 1, ABC), loaded.snapshot());
+            assertEquals(12, loaded.baseIndex() + loaded.entries().size());
+            SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
             assertArrayEquals(state, stored == null ? null : wal.snapshots().read(stored));
         }
     }
 
     @Test
-    void installedSnapshot_replacesALogThatIsShorterOrOfAnotherTerm() throws IOException {
+    void installedSnapshotReplacesShorterOrConflictingLog() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 5, 1), 0);
             wal.install(new SnapshotMeta(9, 3, ABC), new byte[] {1});
@@ -295,14 +297,14 @@ class WriteAheadLogTest {
             wal.install(new SnapshotMeta(11, 4, ABC), new byte[] {2});
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(11, wal.restored().baseIndex());
-            assertEquals(4, wal.restored().baseTerm());
-            assertEquals(0, wal.restored().entries().size());
+            assertEquals(11, wal.persistentState().baseIndex());
+            assertEquals(4, wal.persistentState().baseTerm());
+            assertEquals(0, wal.persistentState().entries().size());
         }
     }
 
     @Test
-    void whenKilledBetweenSnapshotAndLog_thenTheSnapshotWins(@TempDir Path other) throws IOException {
+    void snapshotWinsAfterCrashBeforeLogReset(@TempDir Path other) throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.append(commands(1, 5, 1), 5);
         }
@@ -313,43 +315,44 @@ class WriteAheadLogTest {
         Files.copy(other.resolve(name), directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
         Files.write(directory.resolve("half.snapshot.tmp"), new byte[] {1, 2, 3});
         try (WriteAheadLog wal = open()) {
-            assertEquals(9, wal.restored().baseIndex());
+            assertEquals(9, wal.persistentState().baseIndex());
             wal.append(commands(10, 10, 3), 9);
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(1, wal.restored().entries().size());
+            assertEquals(1, wal.persistentState().entries().size());
         }
     }
 
     @Test
-    void damagedSnapshot_isRefused() throws IOException {
+    void rejectsCorruptOrMissingSnapshot() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.install(new SnapshotMeta(9, 3, ABC), "a state of some length".getBytes(UTF_8));
         }
         Path file = directory.resolve(String.format(Locale.ROOT, "%020d.snapshot", 9));
-        byte[] good = Files.readAllBytes(file);
-        for (int at = 0; at < good.length; at++) {
-            byte[] bad = good.clone();
-            bad[at] ^= 4;
-            Files.write(file, bad);
+        byte[] original = Files.readAllBytes(file);
+        for (int offset = 0; offset < original.length; offset++) {
+            byte[] corrupt = original.clone();
+            corrupt[offset] ^= 4;
+            Files.write(file, corrupt);
             assertThrows(
                     IOException.class,
                     () -> {
                         try (WriteAheadLog wal = open()) {
-                            SnapshotFiles.Stored stored = wal.snapshots().newest();
+                            SnapshotStore.StoredSnapshot stored =
+                                    wal.snapshots().latest();
                             if (stored != null) {
                                 wal.snapshots().read(stored);
                             }
                         }
                     },
-                    "flipped at " + at);
+                    "flipped at " + offset);
         }
         Files.delete(file);
-        assertThrows(DamagedException.class, this::open);
+        assertThrows(CorruptDataException.class, this::open);
     }
 
     @Test
-    void missingSegment_isRefused() throws IOException {
+    void rejectsLogWithMissingSegment() throws IOException {
         byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
             for (int i = 1; i <= 40; i++) {
@@ -359,11 +362,11 @@ class WriteAheadLogTest {
         Path second = directory.resolve(String.format(Locale.ROOT, "%020d.wal", 2));
         assertTrue(Files.exists(second));
         Files.delete(second);
-        assertThrows(DamagedException.class, this::open);
+        assertThrows(CorruptDataException.class, this::open);
     }
 
     @Test
-    void oldSegments_goWithTheSnapshot_andOverwritesReachIntoThem() throws IOException {
+    void overwritesAcrossSegmentsAndDeletesCompactedSegments() throws IOException {
         byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
             for (int i = 1; i <= 40; i++) {
@@ -373,14 +376,16 @@ class WriteAheadLogTest {
             wal.append(commands(11, 12, 2), 0);
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(12, wal.restored().entries().size());
-            assertEquals(2, wal.restored().entries().get(9).term());
+            assertEquals(12, wal.persistentState().entries().size());
+            assertEquals(2, wal.persistentState().entries().get(9).term());
             wal.snapshots().write(new SnapshotMeta(11, 2, ABC), new byte[] {1});
             wal.compactTo(11);
         }
         try (WriteAheadLog wal = open()) {
             assertEquals(
-                    12, wal.restored().baseIndex() + wal.restored().entries().size());
+                    12,
+                    wal.persistentState().baseIndex()
+                            + wal.persistentState().entries().size());
         }
         try (Stream<Path> files = Files.list(directory)) {
             assertEquals(
@@ -389,36 +394,35 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void whenKilledBetweenTheRemovalsOfSegments_thenWhatIsLeftIsEnough() throws IOException {
-        try (WriteAheadLog wal = WriteAheadLog.open(DirectoryDisk.open(directory), "cluster/a", 150)) {
+    void recoversFromCrashBetweenSegmentDeletions() throws IOException {
+        try (WriteAheadLog wal = WriteAheadLog.open(FileSystemDisk.open(directory), "cluster/a", 150)) {
             wal.append(commands(1, 3, 1), 0);
             wal.append(commands(4, 4, 1), 0);
             wal.append(commands(3, 5, 2), 0);
             Path second = directory.resolve(String.format(Locale.ROOT, "%020d.wal", 2));
-            byte[] left = Files.readAllBytes(second);
+            byte[] contents = Files.readAllBytes(second);
             wal.snapshots().write(new SnapshotMeta(4, 2, ABC), new byte[] {1});
             wal.compactTo(4);
             assertFalse(Files.exists(second));
-            Files.write(second, left);
+            Files.write(second, contents);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState restored = wal.restored();
-            assertEquals(5, restored.baseIndex() + restored.entries().size());
-            assertEquals(
-                    2, restored.entries().get(restored.entries().size() - 1).term());
+            PersistentState loaded = wal.persistentState();
+            assertEquals(5, loaded.baseIndex() + loaded.entries().size());
+            assertEquals(2, loaded.entries().get(loaded.entries().size() - 1).term());
         }
     }
 
     @Test
-    void bootstrap_isOneVoter_andHappensOnce() throws IOException {
+    void bootstrapCreatesSingleVoterAndCannotBeRepeated() throws IOException {
         try (WriteAheadLog wal = open()) {
             wal.bootstrap("a");
             assertThrows(IllegalStateException.class, () -> wal.bootstrap("a"));
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(1, wal.restored().term());
-            assertNull(wal.restored().vote());
-            RaftEntry first = wal.restored().entries().get(0);
+            assertEquals(1, wal.persistentState().term());
+            assertNull(wal.persistentState().vote());
+            RaftEntry first = wal.persistentState().entries().get(0);
             assertEquals(VoterConfiguration.of(List.of("a")), VoterConfiguration.decode(first.data()));
         }
     }

@@ -160,7 +160,7 @@ class LevelUpgradeTest {
     /** Appends an entry that a newer program has committed. */
     private static void appendUnknown(Path raft, String owner) throws IOException {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
-            PersistentState restored = log.restored();
+            PersistentState restored = log.persistentState();
             RaftEntry last = restored.entries().get(restored.entries().size() - 1);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,

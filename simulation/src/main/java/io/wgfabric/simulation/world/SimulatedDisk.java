@@ -175,7 +175,7 @@ final class SimulatedDisk implements Disk {
     }
 
     @Override
-    public long free() {
+    public long freeBytes() {
         return Long.MAX_VALUE;
     }
 
@@ -225,12 +225,12 @@ final class SimulatedDisk implements Disk {
         @Override
         public void write(ByteBuffer bytes) throws IOException {
             int count = bytes.remaining();
-            trail(bytes);
+            writeTrailer(bytes);
             position += count;
         }
 
         @Override
-        public void trail(ByteBuffer bytes) throws IOException {
+        public void writeTrailer(ByteBuffer bytes) throws IOException {
             int count = bytes.remaining();
             try {
                 change(2, file);

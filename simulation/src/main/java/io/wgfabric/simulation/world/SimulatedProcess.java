@@ -63,9 +63,9 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
                 member.disk(), "world/" + member.id(), world.profile().segmentBytes());
         if (member.isFounder() && wal.isNew()) {
             wal.append(List.of(RaftEntry.configuration(1, 1, world.founders())), 1);
-            wal.vote(new RaftEffects.HardState(1, null));
+            wal.saveHardState(new RaftEffects.HardState(1, null));
         }
-        PersistentState restored = wal.restored();
+        PersistentState restored = wal.persistentState();
         member.found(restored);
         core = new RaftCore(member.id(), world.profile().settings(), random::nextLong, restored);
         replica = world.newReplica(member.id());

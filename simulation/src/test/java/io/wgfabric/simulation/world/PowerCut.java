@@ -4,7 +4,7 @@ import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.wal.SnapshotFiles;
+import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Trees;
@@ -74,16 +74,18 @@ public final class PowerCut implements Function<long[], String> {
         Shell.require("mkfs.ext4", "-q", device.toString());
         try (Mounted disk = Mounted.of(device, folder.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
-            wal.vote(new RaftEffects.HardState(7, "b"));
+            wal.saveHardState(new RaftEffects.HardState(7, "b"));
             String missing = missing(
-                    "the vote", folder, left -> "b".equals(left.restored().vote()));
+                    "the vote",
+                    folder,
+                    left -> "b".equals(left.persistentState().vote()));
             for (long index = 1; index <= 2 && missing.isEmpty(); index++) {
                 wal.append(List.of(RaftEntry.noop(index, 7)), 0);
                 int entries = (int) index;
                 missing = missing(
                         "entry " + index,
                         folder,
-                        left -> left.restored().entries().size() == entries);
+                        left -> left.persistentState().entries().size() == entries);
             }
             if (missing.isEmpty()) {
                 wal.snapshots().write(new SnapshotMeta(2, 7, ALONE), new byte[10_000]);
@@ -105,7 +107,7 @@ public final class PowerCut implements Function<long[], String> {
     }
 
     private static boolean hasSnapshot(WriteAheadLog wal) {
-        SnapshotFiles.Stored newest = wal.snapshots().newest();
+        SnapshotStore.StoredSnapshot newest = wal.snapshots().latest();
         try {
             return newest != null && wal.snapshots().read(newest).length == 10_000;
         } catch (IOException e) {

@@ -66,9 +66,9 @@ class SimulatedDiskTest {
         wal.append(List.of(RaftEntry.noop(1, 1)), 0);
         disk.failIn(2);
         assertThrows(DiskError.class, () -> wal.append(List.of(RaftEntry.noop(2, 1)), 0));
-        assertEquals(2, open().restored().entries().size());
+        assertEquals(2, open().persistentState().entries().size());
         disk.losePower(new SplittableRandom(1));
-        assertEquals(2, open().restored().entries().size());
+        assertEquals(2, open().persistentState().entries().size());
     }
 
     private WriteAheadLog open() throws IOException {

@@ -6,28 +6,30 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Writes files so that after a crash they are there as a whole, or not at all. */
-final class Durable {
-    static final String TEMPORARY = ".tmp";
+/** Utilities for crash-safe files: atomic replacement and checksums. */
+final class DurableFiles {
+    static final String TEMP_SUFFIX = ".tmp";
 
-    private Durable() {}
+    private DurableFiles() {}
 
-    /** Writes a file beside the target, forces it, renames it, syncs the directory: the order matters. */
+    /**
+     * Replaces a file atomically: writes a temporary file, syncs it, renames it and syncs the directory, in that order.
+     */
     static void replace(Disk disk, String target, ByteBuffer... content) throws IOException {
-        String temporary = target + TEMPORARY;
+        String temporary = target + TEMP_SUFFIX;
         if (disk.exists(temporary)) {
             disk.delete(temporary);
         }
         try (Disk.File file = disk.create(temporary)) {
-            for (ByteBuffer part : content) {
-                file.write(part);
+            for (ByteBuffer buffer : content) {
+                file.write(buffer);
             }
             file.force(true);
         } catch (IOException e) {
             try {
-                disk.delete(temporary); // it may be large, and the disk full
-            } catch (IOException left) {
-                e.addSuppressed(left);
+                disk.delete(temporary); // it may be large, and the disk may be full
+            } catch (IOException deleteFailure) {
+                e.addSuppressed(deleteFailure);
             }
             throw e;
         }
@@ -35,18 +37,18 @@ final class Durable {
         disk.sync();
     }
 
-    /** The names with this ending, sorted. */
+    /** Returns the sorted names of the files with this suffix. */
     static List<String> list(Disk disk, String suffix) throws IOException {
-        List<String> found = new ArrayList<>();
+        List<String> names = new ArrayList<>();
         for (String name : disk.list()) {
             if (name.endsWith(suffix)) {
-                found.add(name);
+                names.add(name);
             }
         }
-        return found;
+        return names;
     }
 
-    /** The checksum of a part of a buffer; its position stays. */
+    /** Returns the CRC32C of a range of the buffer, without changing its position. */
     static int crc(ByteBuffer bytes, int offset, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate().clear().position(offset).limit(offset + length));

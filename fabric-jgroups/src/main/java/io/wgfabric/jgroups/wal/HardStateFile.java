@@ -6,11 +6,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of a member's term and vote, with the name of their owner. Both are written as one, on disk before an answer
- * leaves (dissertation section 3.8); the term only grows, and a vote that was given in a term stays. A new file says
- * that the member is on probation: it began without data.
+ * The file that stores a member's current term, its vote and the owner of the data. Term and vote are written
+ * atomically and synced before any response is sent (dissertation section 3.8). The term never decreases, and a vote
+ * never changes within a term. A new file marks the member as on probation, because it started without data.
  */
-final class VoteFile {
+final class HardStateFile {
     private static final int MAGIC = 0x57_47_56_31; // "WGV1"
 
     private static final int VOTED = 1;
@@ -23,25 +23,25 @@ final class VoteFile {
     private @Nullable String vote;
     private boolean probation;
 
-    private VoteFile(Disk disk, String file, String owner) {
+    private HardStateFile(Disk disk, String file, String owner) {
         this.disk = disk;
         this.file = file;
         this.owner = owner;
     }
 
     /**
-     * Reads the file, or writes the first one.
+     * Reads the file, or creates it if it does not exist.
      *
-     * @param owner the owner of the data, such as cluster and member; it must be the same each time
+     * @param owner identifies the owner of the data, such as cluster and member ID; must match on every open
      */
-    static VoteFile open(Disk disk, String file, String owner) throws IOException {
-        VoteFile votes = new VoteFile(disk, file, owner);
+    static HardStateFile open(Disk disk, String file, String owner) throws IOException {
+        HardStateFile hardState = new HardStateFile(disk, file, owner);
         if (disk.exists(file)) {
-            votes.read();
+            hardState.read();
         } else {
-            votes.write(0, null, true);
+            hardState.write(0, null, true);
         }
-        return votes;
+        return hardState;
     }
 
     long term() {
@@ -60,7 +60,7 @@ final class VoteFile {
         write(newTerm, newVote, false);
     }
 
-    /** Writes term and vote, and returns when they are on disk. */
+    /** Durably writes the term, vote and probation flag. */
     void write(long newTerm, @Nullable String newVote, boolean onProbation) throws IOException {
         if (newTerm < term) {
             throw new IllegalArgumentException("the term cannot go back from " + term + " to " + newTerm);
@@ -75,8 +75,8 @@ final class VoteFile {
         out.putInt(ownerBytes.length).put(ownerBytes);
         out.put((byte) ((newVote == null ? 0 : VOTED) | (onProbation ? PROBATION : 0)));
         out.putInt(voteBytes.length).put(voteBytes);
-        out.putInt(Durable.crc(out.array(), 0, out.position()));
-        Durable.replace(disk, file, out.flip());
+        out.putInt(DurableFiles.crc(out.array(), 0, out.position()));
+        DurableFiles.replace(disk, file, out.flip());
         term = newTerm;
         vote = newVote;
         probation = onProbation;
@@ -87,22 +87,22 @@ final class VoteFile {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < 25
                 || in.getInt() != MAGIC
-                || in.getInt(bytes.length - 4) != Durable.crc(bytes, 0, bytes.length - 4)) {
-            throw new DamagedException(disk + "/" + file + ": term and vote are damaged");
+                || in.getInt(bytes.length - 4) != DurableFiles.crc(bytes, 0, bytes.length - 4)) {
+            throw new CorruptDataException(disk + "/" + file + ": term and vote are damaged");
         }
         term = in.getLong();
-        String found = text(in);
+        String storedOwner = readString(in);
         byte flags = in.get();
-        String votedFor = text(in);
+        String votedFor = readString(in);
         vote = (flags & VOTED) != 0 ? votedFor : null;
         probation = (flags & PROBATION) != 0;
-        if (!found.equals(owner)) {
-            throw new IOException(disk + "/" + file + ": the data belong to '" + found + "', not to '" + owner
+        if (!storedOwner.equals(owner)) {
+            throw new IOException(disk + "/" + file + ": the data belong to '" + storedOwner + "', not to '" + owner
                     + "'; give this member its own data directory, or start it under its own name");
         }
     }
 
-    private static String text(ByteBuffer in) {
+    private static String readString(ByteBuffer in) {
         byte[] utf8 = new byte[in.getInt()];
         in.get(utf8);
         return new String(utf8, StandardCharsets.UTF_8);

@@ -13,42 +13,42 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A directory of the operating system, which belongs to this process alone while it is open. */
-final class DirectoryDisk implements Disk {
+/** A {@link Disk} backed by a file system directory, which is locked exclusively while open. */
+final class FileSystemDisk implements Disk {
     private final Path directory;
     private final FileChannel lock;
 
-    private DirectoryDisk(Path directory, FileChannel lock) {
+    private FileSystemDisk(Path directory, FileChannel lock) {
         this.directory = directory;
         this.lock = lock;
     }
 
-    /** Opens or creates the directory. */
-    static DirectoryDisk open(Path directory) throws IOException {
+    /** Opens and locks the directory, creating it if necessary. */
+    static FileSystemDisk open(Path directory) throws IOException {
         Files.createDirectories(directory);
         FileChannel channel =
                 FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        FileLock taken;
+        FileLock fileLock;
         try {
-            taken = channel.tryLock();
+            fileLock = channel.tryLock();
         } catch (OverlappingFileLockException e) {
-            taken = null;
+            fileLock = null;
         }
-        if (taken == null) {
+        if (fileLock == null) {
             channel.close();
             throw new IOException(directory + " is in use by another process or member; give each its own directory");
         }
-        return new DirectoryDisk(directory, channel);
+        return new FileSystemDisk(directory, channel);
     }
 
     @Override
     public List<String> list() throws IOException {
-        List<String> found = new ArrayList<>();
+        List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-            files.forEach(file -> found.add(String.valueOf(file.getFileName())));
+            files.forEach(file -> names.add(String.valueOf(file.getFileName())));
         }
-        found.sort(null);
-        return found;
+        names.sort(null);
+        return names;
     }
 
     @Override
@@ -62,7 +62,7 @@ final class DirectoryDisk implements Disk {
     }
 
     @Override
-    public long free() throws IOException {
+    public long freeBytes() throws IOException {
         // Files.getFileStore fails in a chroot whose root is not a mount point. File reports every error as 0 bytes.
         if (directory.toFile().getTotalSpace() == 0) {
             throw new IOException("cannot read the free disk space of " + directory);
@@ -76,13 +76,13 @@ final class DirectoryDisk implements Disk {
     }
 
     @Override
-    public void read(String name, long position, ByteBuffer into) throws IOException {
+    public void read(String name, long position, ByteBuffer buffer) throws IOException {
         try (FileChannel channel = FileChannel.open(directory.resolve(name), StandardOpenOption.READ)) {
-            long at = position;
+            long offset = position;
             int count = 0;
-            while (into.hasRemaining() && count >= 0) {
-                count = channel.read(into, at);
-                at += count;
+            while (buffer.hasRemaining() && count >= 0) {
+                count = channel.read(buffer, offset);
+                offset += count;
             }
         }
     }
@@ -108,10 +108,10 @@ final class DirectoryDisk implements Disk {
         }
 
         @Override
-        public void trail(ByteBuffer bytes) throws IOException {
-            long at = channel.position();
+        public void writeTrailer(ByteBuffer bytes) throws IOException {
+            long offset = channel.position();
             while (bytes.hasRemaining()) {
-                at += channel.write(bytes, at);
+                offset += channel.write(bytes, offset);
             }
         }
 

@@ -1,0 +1,199 @@
+package io.wgfabric.jgroups.wal;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.jgroups.GoldenFiles;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.SnapshotMeta;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the on-disk Raft formats against golden files, so that later versions can read this version's data. */
+class DiskFormatGoldenTest {
+    private static final String FIRST_SEGMENT = "00000000000000000001.wal";
+    private static final String SECOND_SEGMENT = "00000000000000000002.wal";
+    private static final VoterConfiguration CONFIGURATION = VoterConfiguration.of(List.of("n1", "ü2"));
+    private static final RaftEntry CONFIGURATION_ENTRY = RaftEntry.configuration(1, 1, CONFIGURATION);
+    private static final RaftEntry NOOP = RaftEntry.noop(2, 2);
+    private static final RaftEntry COMMAND =
+            new RaftEntry(3, 2, RaftEntry.Kind.COMMAND, 0x0102030405060708L, 9, text("a command"));
+    private static final RaftEntry INTERNAL = new RaftEntry(4, 2, RaftEntry.Kind.INTERNAL, 0, 0, text("internal"));
+    private static final RaftEntry DROPPED = new RaftEntry(5, 2, RaftEntry.Kind.COMMAND, 1, 2, text("dropped"));
+
+    /** The offset of the last frame in the version 1 golden segment. */
+    private static final int LAST_FRAME_OFFSET = 0x133;
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path directory;
+
+    @SuppressWarnings("NullAway.Init")
+    private Disk disk;
+
+    @BeforeEach
+    void setUp() throws IOException {
+        disk = FileSystemDisk.open(directory);
+    }
+
+    @AfterEach
+    void tearDown() throws IOException {
+        disk.close();
+    }
+
+    private static byte[] text(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** The segment contains a base record, entries of every kind, a commit index and a truncation. */
+    @Test
+    void segmentMatchesGoldenFile() throws IOException {
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            log.append(List.of(CONFIGURATION_ENTRY), 0);
+            log.append(List.of(NOOP, COMMAND, INTERNAL, DROPPED), 3);
+            log.truncateFrom(5);
+        }
+        byte[] golden = GoldenFiles.check(
+                "wal/segment-marked",
+                List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL, DROPPED),
+                Files.readAllBytes(directory.resolve(FIRST_SEGMENT)));
+
+        Files.write(directory.resolve(FIRST_SEGMENT), golden);
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            assertEquals(
+                    GoldenFiles.describe(List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL)),
+                    GoldenFiles.describe(log.entries()));
+            assertEquals(0, log.baseIndex());
+            assertEquals(3, log.commitIndex());
+        }
+    }
+
+    /** The segment that follows a snapshot from the leader discards all earlier segments. */
+    @Test
+    void segmentAfterSnapshotMatchesGoldenFile() throws IOException {
+        RaftEntry after = new RaftEntry(101, 7, RaftEntry.Kind.COMMAND, 3, 4, text("after"));
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            log.append(List.of(CONFIGURATION_ENTRY), 1);
+            log.reset(100, 6);
+            log.append(List.of(after), 101);
+        }
+        byte[] golden = GoldenFiles.check(
+                "wal/segment-reset-marked", List.of(after), Files.readAllBytes(directory.resolve(SECOND_SEGMENT)));
+
+        Files.write(directory.resolve(SECOND_SEGMENT), golden);
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            assertEquals(GoldenFiles.describe(List.of(after)), GoldenFiles.describe(log.entries()));
+            assertEquals(100, log.baseIndex());
+            assertEquals(6, log.baseTerm());
+            assertEquals(101, log.commitIndex());
+        }
+    }
+
+    /**
+     * Version 1 segments have no sync markers, so an invalid last frame counts as corrupt unless part of it was never
+     * written.
+     */
+    @Test
+    void readsVersion1SegmentAndContinuesInNewSegment() throws IOException {
+        byte[] golden = GoldenFiles.read("wal/segment");
+        Files.write(directory.resolve(FIRST_SEGMENT), golden);
+        for (int attempt = 0; attempt < 2; attempt++) {
+            try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+                assertEquals(
+                        GoldenFiles.describe(List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL)),
+                        GoldenFiles.describe(log.entries()));
+                assertEquals(3, log.commitIndex());
+            }
+            assertTrue(Files.exists(directory.resolve(SECOND_SEGMENT)));
+        }
+        Files.delete(directory.resolve(SECOND_SEGMENT));
+
+        for (int offset = LAST_FRAME_OFFSET; offset < golden.length; offset++) {
+            byte[] flipped = golden.clone();
+            flipped[offset] ^= 1;
+            Files.write(directory.resolve(FIRST_SEGMENT), flipped);
+            assertThrows(
+                    CorruptDataException.class,
+                    () -> new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES),
+                    "at " + offset);
+        }
+        byte[] torn = Arrays.copyOf(golden, 3000);
+        Arrays.fill(torn, 2048, 3000, (byte) 1);
+        Files.write(directory.resolve(FIRST_SEGMENT), torn);
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            assertEquals(4, log.lastIndex());
+        }
+    }
+
+    @Test
+    void readsVersion1SegmentAfterSnapshot() throws IOException {
+        Files.write(directory.resolve(FIRST_SEGMENT), GoldenFiles.read("wal/segment-reset"));
+        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+            assertEquals(100, log.baseIndex());
+            assertEquals(101, log.commitIndex());
+        }
+    }
+
+    @Test
+    void voteMatchesGoldenFile() throws IOException {
+        checkVoteFile("wal/vote", "n2");
+    }
+
+    @Test
+    void emptyVoteMatchesGoldenFile() throws IOException {
+        checkVoteFile("wal/vote-nobody", null);
+    }
+
+    /** A member is on probation when it started with an empty disk and may not vote yet. */
+    @Test
+    void probationFlagMatchesGoldenFile() throws IOException {
+        Path file = directory.resolve("vote");
+        HardStateFile.open(disk, "vote", "c1/n1").write(7, null, true);
+        byte[] golden =
+                GoldenFiles.check("wal/vote-probation", "term 7, on probation, owner c1/n1", Files.readAllBytes(file));
+
+        Files.write(file, golden);
+        HardStateFile reopened = HardStateFile.open(disk, "vote", "c1/n1");
+        assertEquals(7, reopened.term());
+        assertTrue(reopened.probation());
+    }
+
+    private void checkVoteFile(String name, @Nullable String vote) throws IOException {
+        Path file = directory.resolve("vote");
+        HardStateFile.open(disk, "vote", "c1/n1").write(7, vote);
+        byte[] golden = GoldenFiles.check(name, "term 7, vote " + vote + ", owner c1/n1", Files.readAllBytes(file));
+
+        Files.write(file, golden);
+        HardStateFile reopened = HardStateFile.open(disk, "vote", "c1/n1");
+        assertEquals(7, reopened.term());
+        assertEquals(vote, reopened.vote());
+    }
+
+    @Test
+    void snapshotMatchesGoldenFile() throws IOException {
+        SnapshotMeta meta = new SnapshotMeta(100, 6, CONFIGURATION);
+        String name = new SnapshotStore(disk).write(meta, text("a state")).file();
+        assertEquals("00000000000000000100.snapshot", name);
+        Path file = directory.resolve(name);
+        byte[] golden = GoldenFiles.check("wal/snapshot", meta, Files.readAllBytes(file));
+
+        Files.write(file, golden);
+        SnapshotStore store = new SnapshotStore(disk);
+        SnapshotStore.StoredSnapshot stored = Objects.requireNonNull(store.latest());
+        assertEquals(meta, stored.meta());
+        assertArrayEquals(text("a state"), store.read(stored));
+    }
+}
