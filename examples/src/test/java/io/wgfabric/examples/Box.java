@@ -1,6 +1,6 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
@@ -14,9 +14,10 @@ final class Box {
 
     static NodeStore join(Path folder, String name, String token) throws IOException {
         NodeStore store = new NodeStore(folder.resolve(name));
-        Join.join(
+        JoinClient.join(
                 store,
-                new Join.Plan(token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of()),
+                new JoinClient.JoinOptions(
+                        token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of()),
                 line -> {});
         return store;
     }

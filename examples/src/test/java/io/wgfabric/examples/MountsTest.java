@@ -96,13 +96,13 @@ class MountsTest {
                         .text();
                 NodeStore box = Box.join(folder, "box-1", token);
                 ClusterTrustManager trust = new ClusterTrustManager(
-                        box.authorities().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
+                        box.trustBundle().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
                 Client agent = new Client(
                         self,
                         TlsContexts.context(
                                 box.tlsKey(),
                                 box.certificate(),
-                                box.authorities().activeCa(),
+                                box.trustBundle().activeCa(),
                                 trust));
 
                 Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())

@@ -42,10 +42,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent of a node that has joined. It has three threads, so that none waits for a network that is not there: one
- * hears configurations ({@link Hearing}), one reconciles the interfaces, one talks to managers ({@link Reporting}).
- * With every manager gone it goes on with the last configuration that it verified, and so does the next agent on this
- * node.
+ * The node agent, which keeps the local WireGuard interfaces in sync with the netmap.
+ *
+ * <p>It runs three threads so that an unreachable network blocks none of the others: one receives netmaps
+ * ({@link NetmapReceiver}), one reconciles the interfaces, and one reports to the managers ({@link StatusReporter}). If
+ * all managers are down, the agent keeps using the last verified netmap, even across restarts.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
@@ -55,89 +56,90 @@ public final class Agent implements AutoCloseable {
     private final ControlClient client;
     private final InstantSource clock = InstantSource.system();
     private final Tunnel tunnel;
-    private final Hearing hearing;
-    private final Reporting reporting;
-    private final Thread reconciling;
-    private final ScheduledExecutorService talking;
-    private final CountDownLatch ended = new CountDownLatch(1);
-    private final FirstHandshakes firstHandshakes;
-    private final PairKeys pairKeys;
+    private final NetmapReceiver receiver;
+    private final StatusReporter reporter;
+    private final Thread reconcileThread;
+    private final ScheduledExecutorService reportExecutor;
+    private final CountDownLatch terminated = new CountDownLatch(1);
+    private final FirstHandshakes handshakes;
+    private final PresharedKeyCache pskCache;
 
-    private final Pace pace = new Pace();
-    private final Focus focus;
+    private final ReconcileScheduler scheduler = new ReconcileScheduler();
+    private final ReconcileScope scope;
 
-    /** The last problem with the routing rules; used by the reconciling thread alone. */
-    private String wayless = "";
+    /** The last error from applying the routing rules. Confined to the reconcile thread. */
+    private String lastRoutingError = "";
 
-    /** The interfaces without their peers, unless the last comparison changed them; used by the same thread. */
-    private @Nullable ActualNetwork links;
+    /** The interface state without peers, or null if the last pass changed it. Confined to the reconcile thread. */
+    private @Nullable ActualNetwork cachedLinks;
 
-    /** Only the reconciling thread changes them. */
+    /** Written only by the reconcile thread. */
     private volatile WireGuardKeys keys;
 
     private volatile boolean closed;
 
     private final Paths paths = new Paths();
-    private final Echoes echoes = new Echoes();
-    private final Signals signals = new Signals();
-    private final Relocation relocation = new Relocation();
-    private final HostRules host;
-    private final HostRouting routing;
-    private final Gateway gateway;
-    private final LocalNetworks networks;
-    private volatile @Nullable Sight sight;
-    private volatile @Nullable MetricsFile metrics;
+    private final Echoes prober = new Echoes();
+    private final Signals signaler = new Signals();
+    private final RoamingDetector roaming = new RoamingDetector();
+    private final HostConfigurator host;
+    private final RouteConfigFactory routing;
+    private final DeviceGateway gateway;
+    private final LocalNetworkMonitor networks;
+    private volatile @Nullable InterfaceSnapshot snapshot;
+    private volatile @Nullable MetricsFileWriter metrics;
 
     private Agent(NodeStore store, List<String> preferredManagers, Tunnel tunnel) throws IOException {
         this.store = store;
         this.tunnel = tunnel;
         identity = store.identity();
-        focus = new Focus(() -> tunnel.packets()
-                .map(packets -> new Focus.Signs(packets, store.host().choices())));
-        firstHandshakes = new FirstHandshakes(identity.node().text());
+        scope = new ReconcileScope(() -> tunnel.packets()
+                .map(packets -> new ReconcileScope.ActivityCounters(
+                        packets, store.hostSettings().settingsVersion())));
+        handshakes = new FirstHandshakes(identity.node().text());
         keys = store.keys();
-        client = NodeClients.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
-        host = new HostRules(store.host(), identity);
-        routing = new HostRouting(store);
-        gateway = new Gateway(store, identity);
-        networks = new LocalNetworks(identity.interfaceName());
-        reconciling = new Thread(this::reconcileUntilClosed, "fabric-reconcile");
-        reconciling.setDaemon(true);
-        talking = Executors.newSingleThreadScheduledExecutor(task -> {
+        client = NodeClientFactory.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
+        host = new HostConfigurator(store.hostSettings(), identity);
+        routing = new RouteConfigFactory(store);
+        gateway = new DeviceGateway(store, identity);
+        networks = new LocalNetworkMonitor(identity.interfaceName());
+        reconcileThread = new Thread(this::reconcileUntilClosed, "fabric-reconcile");
+        reconcileThread.setDaemon(true);
+        reportExecutor = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "fabric-talk");
             thread.setDaemon(true);
             return thread;
         });
-        pairKeys = new PairKeys(store, client, identity.node(), talking, this::lookAtAll);
-        CertificateRenewal renewal = new CertificateRenewal(store, client, clock);
-        hearing = new Hearing(
+        pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
+        CertificateRenewer renewer = new CertificateRenewer(store, client, clock);
+        receiver = new NetmapReceiver(
                 identity.node(),
-                new NetmapGuard(store, identity.node(), new NetmapVerifier(identity.cluster(), store::believed, clock)),
+                new VerifiedNetmapStore(
+                        store, identity.node(), new NetmapVerifier(identity.cluster(), store::trustedCas, clock)),
                 client,
-                renewal,
-                pace::wake);
-        reporting = new Reporting(
+                renewer,
+                scheduler::wake);
+        reporter = new StatusReporter(
                 identity,
                 tunnel::backend,
                 client,
-                hearing,
-                renewal,
+                receiver,
+                renewer,
                 networks,
                 routing,
                 gateway,
                 () -> keys,
-                talking,
+                reportExecutor,
                 clock);
     }
 
     /**
-     * Starts the agent of a node that has joined: brings up the interfaces from the stored configuration, then follows
-     * the managers.
+     * Starts the agent of a joined node. Brings up the interfaces from the stored netmap, then watches the managers for
+     * updates.
      *
-     * @param preferredManagers the managers to ask before those of the stored configuration, {@code HOST:PORT}; may be
-     *     empty
-     * @throws IOException if the node's folder cannot be read
-     * @throws TunnelException if this system cannot have a tunnel
+     * @param preferredManagers {@code HOST:PORT} of managers to try before those in the stored netmap; may be empty
+     * @throws IOException if the data directory cannot be read
+     * @throws TunnelException if WireGuard is unavailable on this host
      */
     public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
@@ -151,28 +153,28 @@ public final class Agent implements AutoCloseable {
     }
 
     /**
-     * Starts the agent with a tunnel of the application's own.
+     * Starts the agent with a WireGuard backend that the application provides.
      *
-     * @param tunnel used by the agent's threads one after the other; it stays when the agent is closed
+     * @param tunnel never called concurrently; left up when the agent is closed
      */
     public static Agent start(NodeStore store, List<String> preferredManagers, Tunnel tunnel) throws IOException {
         Agent agent = new Agent(store, preferredManagers, tunnel);
         Optional<SignedNetmap> stored = store.netmap();
         if (stored.isPresent()) {
-            agent.hearing.restore(stored.get(), preferredManagers);
+            agent.receiver.restore(stored.get(), preferredManagers);
         }
-        Netmap restored = agent.hearing.netmap();
+        Netmap restored = agent.receiver.netmap();
         if (restored != null) {
-            agent.networks.look(restored.pools());
+            agent.networks.refresh(restored.pools());
         }
-        tunnel.onChange(agent::linksChanged);
-        agent.host.onChange(agent::linksChanged);
-        agent.gateway.onKeys(agent::lookAtAll);
-        agent.hearing.onStream(agent.reporting::streamOpened);
+        tunnel.onChange(agent::onLinkChange);
+        agent.host.onChange(agent::onLinkChange);
+        agent.gateway.onKeys(agent::requestFullPass);
+        agent.receiver.onStream(agent.reporter::onStreamOpened);
         agent.reconcileOnce();
-        agent.reconciling.start();
-        agent.hearing.start();
-        agent.reporting.start();
+        agent.reconcileThread.start();
+        agent.receiver.start();
+        agent.reporter.start();
         return agent;
     }
 
@@ -181,346 +183,355 @@ public final class Agent implements AutoCloseable {
     }
 
     /**
-     * Blocks until the node is removed from the fabric, and returns the reason; empty if the agent was closed before.
+     * Blocks until the node is removed from the cluster and returns the reason, or empty if the agent is closed first.
      */
     public Optional<String> awaitRemoval() throws InterruptedException {
-        ended.await();
-        return Optional.ofNullable(hearing.removedBecause());
+        terminated.await();
+        return Optional.ofNullable(receiver.removalReason());
     }
 
-    /** Returns the newest revision at which all pairs of this node were on their planes. */
-    public Revision settled() {
-        return reporting.progress().settled().revision();
+    /** Returns the latest revision at which every peer was on its desired interface slot. */
+    public Revision convergedRevision() {
+        return reporter.status().converged().revision();
     }
 
     /**
-     * Keeps this node's metrics in a file for the textfile collector of Prometheus' node_exporter, until the agent ends
-     * or is told of another file.
+     * Periodically writes this node's metrics to a file for the textfile collector of the Prometheus node_exporter.
+     * Stops when the agent terminates or this method is called with another file.
      *
-     * @param file its name has to end in {@code .prom} to be read
+     * @param file must end in {@code .prom} for the collector to read it
      */
-    public void tellMetrics(java.nio.file.Path file) {
-        Metrics gathered = new Metrics(store, tunnel.backend(), hearing, reporting, () -> keys, this::interfaces);
-        endMetrics();
-        metrics = MetricsFile.start(file, () -> gathered.gather().text());
+    public void exportMetrics(java.nio.file.Path file) {
+        AgentMetricsCollector collector =
+                new AgentMetricsCollector(store, tunnel.backend(), receiver, reporter, () -> keys, this::interfaces);
+        stopMetrics();
+        metrics = MetricsFileWriter.start(file, () -> collector.collect().text());
     }
 
     private @Nullable ActualNetwork interfaces() {
-        Sight last = sight;
+        InterfaceSnapshot last = snapshot;
         return last == null ? null : last.actual();
     }
 
-    private void endMetrics() {
-        MetricsFile told = metrics;
-        if (told != null) {
-            told.close();
+    private void stopMetrics() {
+        MetricsFileWriter writer = metrics;
+        if (writer != null) {
+            writer.close();
         }
     }
 
     /**
-     * Returns the endpoint of another node's WireGuard on the main plane, as this node's WireGuard sees it. Never
-     * blocks: if the answer is old, the interfaces are read again for the next call.
+     * Returns a peer's endpoint as observed by the main WireGuard interface. Never blocks: a stale value triggers a
+     * refresh for the next call.
      */
-    public Optional<Endpoint> sees(NodeId node) {
-        Sight last = sight;
+    public Optional<Endpoint> observedEndpoint(NodeId node) {
+        InterfaceSnapshot last = snapshot;
         if (last == null) {
             return Optional.empty();
         }
         Instant now = clock.instant();
-        if (last.isOldFor(node, now)) {
-            lookAtAll();
+        if (last.isStaleFor(node, now)) {
+            requestFullPass();
         }
-        return last.of(node, now);
+        return last.endpointOf(node, now);
     }
 
-    /** Ends the agent; the tunnels stay. */
+    /** Stops the agent and leaves the tunnels up. */
     @Override
     public void close() {
         closed = true;
-        hearing.close();
-        talking.shutdownNow();
-        echoes.close();
-        pace.wake();
-        ended.countDown();
-        // This comes last, since it waits for a folder that may hang.
-        endMetrics();
+        receiver.close();
+        reportExecutor.shutdownNow();
+        prober.close();
+        scheduler.wake();
+        terminated.countDown();
+        // Last, because it can block on an unresponsive file system.
+        stopMetrics();
     }
 
-    private void lookAtAll() {
-        focus.widen();
-        pace.wake();
+    private void requestFullPass() {
+        scope.requestFullPass();
+        scheduler.wake();
     }
 
-    private void linksChanged() {
-        focus.widen();
-        pace.linksChanged();
+    private void onLinkChange() {
+        scope.requestFullPass();
+        scheduler.onLinkChange();
     }
 
     private void reconcileUntilClosed() {
         try {
-            while (!closed && hearing.removedBecause() == null) {
-                pace.begin();
-                Duration pause = reconcileOnce();
-                Netmap.Member self = hearing.self();
-                pace.await(
+            while (!closed && receiver.removalReason() == null) {
+                scheduler.startPass();
+                Duration delay = reconcileOnce();
+                Netmap.Member self = receiver.self();
+                scheduler.await(
                         self != null && self.isGateway()
-                                ? Pace.shorter(pause, FailoverPlanner.HEARTBEAT_INTERVAL)
-                                : pause);
+                                ? ReconcileScheduler.min(delay, FailoverPlanner.HEARTBEAT_INTERVAL)
+                                : delay);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             closed = true;
         }
-        String why = hearing.removedBecause();
-        if (why != null && !closed) {
-            leaveNothing(why);
+        String reason = receiver.removalReason();
+        if (reason != null && !closed) {
+            cleanUpAfterRemoval(reason);
         }
         tunnel.release();
         gateway.release();
         host.release();
-        signals.close();
+        signaler.close();
     }
 
-    private void leaveNothing(String why) {
-        LOGGER.log(Level.WARNING, "this node is no longer a member, its interfaces go down: {0}", why);
+    private void cleanUpAfterRemoval(String reason) {
+        LOGGER.log(Level.WARNING, "this node is no longer a member, its interfaces go down: {0}", reason);
         try {
             tunnel.tearDown();
-            Set<Integer> ports = gateway.leave();
+            Set<Integer> ports = gateway.tearDown();
             host.clear();
-            keep(Ways.none(ports));
+            applyRoutes(Ways.none(ports));
             if (identity.role() == Role.PEER) {
                 store.erase();
             }
         } catch (TunnelException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
         }
-        ended.countDown();
-        endMetrics();
+        terminated.countDown();
+        stopMetrics();
     }
 
-    /** Compares the interfaces once and changes them; returns how long to wait for the next comparison. */
+    /** Runs one reconcile pass and returns the delay before the next one. */
     private Duration reconcileOnce() {
-        Netmap current = hearing.netmap();
+        Netmap netmap = receiver.netmap();
         try {
-            store.host().saveOutside(hearing.quarantined());
-            if (hearing.isQuarantined()) {
+            store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
+            if (receiver.isQuarantined()) {
                 tunnel.tearDown();
-                gateway.leave();
-                focus.widen();
-                return Pace.REPAIR;
+                gateway.tearDown();
+                scope.requestFullPass();
+                return ReconcileScheduler.RESYNC_INTERVAL;
             }
             Netmap.Member self =
-                    current == null ? null : current.member(identity.node()).orElse(null);
-            if (current == null || self == null) {
-                return Pace.REPAIR;
+                    netmap == null ? null : netmap.member(identity.node()).orElse(null);
+            if (netmap == null || self == null) {
+                return ReconcileScheduler.RESYNC_INTERVAL;
             }
-            hearWhoLeft(current, self);
-            Focus.Part part = focus.next(current, self, paths.restless(), paths.unmet(), System.nanoTime());
-            if (part != null && part.idle()) {
-                focus.settle(current);
-                return focus.untilRound(System.nanoTime());
+            receiveLeaveSignals(netmap, self);
+            ReconcileScope.PeerSubset subset =
+                    scope.next(netmap, self, paths.restless(), paths.unmet(), System.nanoTime());
+            if (subset != null && subset.idle()) {
+                scope.markConverged(netmap);
+                return scope.untilResync(System.nanoTime());
             }
-            return part == null ? compareAll(current, self) : compare(part, current, self);
+            return subset == null ? reconcileAll(netmap, self) : reconcileSubset(subset, netmap, self);
         } catch (TunnelException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
-            return Pace.RETRY;
+            return ReconcileScheduler.RETRY_DELAY;
         } catch (RuntimeException e) {
-            // Only this thread keeps the tunnels as they shall be, so no error of one round may end it.
+            // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
             LOGGER.log(Level.ERROR, "the interfaces could not be compared, trying again", e);
-            return Pace.RETRY;
+            return ReconcileScheduler.RETRY_DELAY;
         }
     }
 
-    private Duration compareAll(Netmap current, Netmap.Member self) throws IOException {
+    private Duration reconcileAll(Netmap netmap, Netmap.Member self) throws IOException {
         ActualNetwork actual = tunnel.read();
-        turnKeys(self, actual);
-        pairKeys.follow(current, self);
+        advanceKeyRotation(self, actual);
+        pskCache.sync(netmap, self);
         Instant now = clock.instant();
-        var unused = paths.decide(current, self, actual, echoes::of, now);
-        askAndTell(current);
-        return mendAll(current, self, actual, now);
+        var unused = paths.decide(netmap, self, actual, prober::of, now);
+        probeAndSignal(netmap);
+        return applyAll(netmap, self, actual, now);
     }
 
-    /** Compares the entries of some pairs, and all else only if their paths turn out to concern others. */
-    private Duration compare(Focus.Part part, Netmap current, Netmap.Member self) throws IOException {
-        ActualNetwork known = links;
-        List<Netmap.Member> named = part.mended().members();
-        if (known != null
-                && part.gone().isEmpty()
-                && !named.isEmpty()
-                && paths.welcome(current, named, self, clock.instant())) {
-            // Userspace WireGuard tells of all its peers or of none, and of these it knows nothing yet.
-            pairKeys.follow(current, self);
-            return mend(part, current, self, known, clock.instant());
+    /** Reconciles a subset of the peers, and falls back to a full pass if their paths affect other peers. */
+    private Duration reconcileSubset(ReconcileScope.PeerSubset subset, Netmap netmap, Netmap.Member self)
+            throws IOException {
+        ActualNetwork cached = cachedLinks;
+        List<Netmap.Member> targets = subset.reconciled().members();
+        if (cached != null
+                && subset.removed().isEmpty()
+                && !targets.isEmpty()
+                && paths.welcome(netmap, targets, self, clock.instant())) {
+            // Skip the read: userspace WireGuard can only dump all peers at once, and it has no entries for these yet.
+            pskCache.sync(netmap, self);
+            return applySubset(subset, netmap, self, cached, clock.instant());
         }
-        ActualNetwork actual = tunnel.read(part.keys(part.looked()));
+        ActualNetwork actual = tunnel.read(subset.keys(subset.evaluated()));
         Instant now = clock.instant();
         if (!actual.main().exists()
                 || actual.spare().exists()
-                || relocation.hasMoved(new Sight(part.looked(), actual, now).managers())) {
-            return compareAll(current, self);
+                || roaming.hasManagerMoved(new InterfaceSnapshot(subset.evaluated(), actual, now).managerAddresses())) {
+            return reconcileAll(netmap, self);
         }
-        pairKeys.follow(current, self);
-        // The entry of a relay has the addresses of those that it carries.
-        boolean more = part.gone().stream().anyMatch(member -> paths.chosen().get(member.id()) instanceof Path.Relayed);
-        part.gone().stream()
+        pskCache.sync(netmap, self);
+        // A relay's allowed IPs include the addresses of the peers that it relays.
+        boolean needsFullPass =
+                subset.removed().stream().anyMatch(member -> paths.chosen().get(member.id()) instanceof Path.Relayed);
+        subset.removed().stream()
                 .map(Netmap.Member::id)
-                .filter(id -> current.member(id).isEmpty())
+                .filter(id -> netmap.member(id).isEmpty())
                 .forEach(paths::forget);
-        more |= paths.decide(current, part.looked(), self, actual, echoes::of, now);
-        askAndTell(current);
-        return more ? mendAll(current, self, tunnel.read(), now) : mend(part, current, self, actual, now);
+        needsFullPass |= paths.decide(netmap, subset.evaluated(), self, actual, prober::of, now);
+        probeAndSignal(netmap);
+        return needsFullPass
+                ? applyAll(netmap, self, tunnel.read(), now)
+                : applySubset(subset, netmap, self, actual, now);
     }
 
-    private Duration mend(Focus.Part part, Netmap current, Netmap.Member self, ActualNetwork actual, Instant now) {
-        Plan ofPart =
-                Reconciler.reconcile(desired(part.mended(), self, null), actual.only(part.keys(part.mended())), now);
-        // Routes follow from nodes that are left out here.
+    private Duration applySubset(
+            ReconcileScope.PeerSubset subset, Netmap netmap, Netmap.Member self, ActualNetwork actual, Instant now) {
+        Plan subsetPlan = Reconciler.reconcile(
+                desired(subset.reconciled(), self, null), actual.only(subset.keys(subset.reconciled())), now);
+        // Apply only peer changes, because routes also depend on nodes outside this subset.
         Plan plan = new Plan(
-                ofPart.changes().stream()
+                subsetPlan.changes().stream()
                         .filter(Change.PeerChange.class::isInstance)
                         .toList(),
-                ofPart.awaited());
-        reporting.open(host.admit(current, self));
+                subsetPlan.awaited());
+        reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
         tunnel.apply(plan.changes());
-        host.followNames(current);
-        Convergence before = reporting.progress();
-        reporting.report(before.after(current.stateVersion(), plan, before.vitals(), before.looked()), false);
+        host.updateNames(netmap);
+        ReconcileStatus before = reporter.status();
+        reporter.report(before.after(netmap.stateVersion(), plan, before.stats(), before.observedAt()), false);
         if (plan.settles()) {
-            focus.settle(current);
+            scope.markConverged(netmap);
         }
-        return Pace.shorter(paths.pause(), focus.untilRound(System.nanoTime()));
+        return ReconcileScheduler.min(paths.pause(), scope.untilResync(System.nanoTime()));
     }
 
-    /** Asks about the paths that are watched, and tells those whose paths were left while their entries are still there. */
-    private void askAndTell(Netmap current) {
-        echoes.ask(current, paths.watched(), paths.doubted());
-        signals.leave(paths.left().stream()
-                .flatMap(node -> current.member(node).stream())
+    /**
+     * Pings the monitored paths, and signals peers whose direct path was abandoned while their WireGuard entries still
+     * exist.
+     */
+    private void probeAndSignal(Netmap netmap) {
+        prober.ask(netmap, paths.watched(), paths.doubted());
+        signaler.leave(paths.left().stream()
+                .flatMap(node -> netmap.member(node).stream())
                 .flatMap(member -> member.addresses().stream().limit(1))
                 .toList());
     }
 
-    private DesiredNetwork desired(Netmap nodes, Netmap.Member self, @Nullable NodeId exit) {
-        int mtu = Underlay.mtu(nodes.mtu(), self.endpoints());
-        DesiredNetworks.Surroundings around = new DesiredNetworks.Surroundings(
-                paths.chosen(), paths.hub(), mtu, networks.attached(), exit, pairKeys::of);
-        return networks.usable(DesiredNetworks.of(nodes, self, keys, around));
+    private DesiredNetwork desired(Netmap netmap, Netmap.Member self, @Nullable NodeId exit) {
+        int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
+        DesiredNetworkFactory.LocalContext context = new DesiredNetworkFactory.LocalContext(
+                paths.chosen(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
+        return networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, keys, context));
     }
 
-    /** Brings the interfaces and the host to what the configuration and the paths say. */
-    private Duration mendAll(Netmap current, Netmap.Member self, ActualNetwork actual, Instant now) throws IOException {
-        Sight seen = new Sight(current, actual, now);
-        sight = seen;
-        if (relocation.look(networks.addresses(), seen.managers(), now)) {
-            tunnel.apply(Relocation.afresh(actual));
-            reporting.moved();
+    /** Applies the netmap and the selected paths to the interfaces and the host. */
+    private Duration applyAll(Netmap netmap, Netmap.Member self, ActualNetwork actual, Instant now) throws IOException {
+        InterfaceSnapshot observed = new InterfaceSnapshot(netmap, actual, now);
+        snapshot = observed;
+        if (roaming.update(networks.addresses(), observed.managerAddresses(), now)) {
+            tunnel.apply(RoamingDetector.resetEndpoints(actual));
+            reporter.onAddressChange();
         }
-        if (relocation.isUnderWay(now)) {
-            signals.greet(seen.talking());
+        if (roaming.isAnnouncing(now)) {
+            signaler.greet(observed.connectedPeers());
         }
-        DesiredNetwork desired = firstHandshakes.pace(desired(current, self, routing.exit(self)), actual, now);
+        DesiredNetwork desired = handshakes.pace(desired(netmap, self, routing.loadExitNode(self)), actual, now);
         Plan plan = Reconciler.reconcile(desired, actual, now);
         if (!plan.changes().isEmpty()) {
-            pace.work();
+            scheduler.markUrgent();
         }
-        gateway.dismiss(current, self);
-        // The packet filter comes first, so that no packet of a new pair comes in before the rules for it are
-        // there.
-        reporting.open(host.admit(current, self));
-        Ways ways = routing.ways(current, self, desired, networks.lines(), client.managers());
+        gateway.removeStalePeers(netmap, self);
+        // Update the packet filter first, so that no packet from a new peer arrives before its rules are in place.
+        reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
+        Ways routeConfig = routing.create(netmap, self, desired, networks.physicalNetworks(), client.managers());
         if (actual.main().publicKey() == null) {
-            // A new interface gets packets at once, and without the rules their answers would leave in the clear.
-            keep(ways);
+            // A new interface receives packets immediately. Without the routing rules, the replies would leave
+            // unencrypted.
+            applyRoutes(routeConfig);
         }
-        boolean stay =
+        boolean linksUnchanged =
                 !actual.spare().exists() && plan.changes().stream().allMatch(Change.PeerChange.class::isInstance);
-        links = stay ? actual.only(Set.of()) : null;
-        pace.hold(paths.untilMove(clock.instant()));
+        cachedLinks = linksUnchanged ? actual.only(Set.of()) : null;
+        scheduler.sleep(paths.untilMove(clock.instant()));
         try {
             tunnel.apply(plan.changes());
         } finally {
-            // The routing rules are kept also while the interface cannot be mended: else its packets would leave in
-            // the clear.
-            keep(ways);
+            // Apply the routing rules even if the interface update fails, or overlay packets would leave unencrypted.
+            applyRoutes(routeConfig);
         }
-        tunnel.apply(firstHandshakes.retry(desired, actual, tunnel::read, now));
-        gateway.keep(current, self, desired.mtu(), networks);
-        host.follow(current, self, networks.isHere());
-        Convergence before = reporting.progress();
-        Convergence after =
-                before.after(current.stateVersion(), plan, Vitals.of(current, paths.chosen(), actual, now), now);
-        reporting.report(after, current.isRotating());
+        tunnel.apply(handshakes.retry(desired, actual, tunnel::read, now));
+        gateway.reconcile(netmap, self, desired.mtu(), networks);
+        host.reconcile(netmap, self, networks.hasHostInterface());
+        ReconcileStatus before = reporter.status();
+        ReconcileStatus after =
+                before.after(netmap.stateVersion(), plan, PeerStats.of(netmap, paths.chosen(), actual, now), now);
+        reporter.report(after, netmap.isRotating());
         if (plan.changes().isEmpty()) {
             publishNextKey(self, actual);
         }
-        boolean moves = self.rotation() != null && !plan.changes().isEmpty();
-        if (plan.settles() && !firstHandshakes.isWaiting() && !moves) {
-            pace.settle();
-            if (!current.isRotating() && !relocation.isUnderWay(now)) {
-                focus.settle(current);
+        boolean rotationInProgress = self.rotation() != null && !plan.changes().isEmpty();
+        if (plan.settles() && !handshakes.isWaiting() && !rotationInProgress) {
+            scheduler.resetBackoff();
+            if (!netmap.isRotating() && !roaming.isAnnouncing(now)) {
+                scope.markConverged(netmap);
             }
-            return relocation.isUnderWay(now) ? Pace.shorter(Relocation.PAUSE, paths.pause()) : paths.pause();
+            return roaming.isAnnouncing(now)
+                    ? ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, paths.pause())
+                    : paths.pause();
         }
-        if (current.isRotating()) {
-            pace.work();
+        if (netmap.isRotating()) {
+            scheduler.markUrgent();
         }
-        return Pace.shorter(pace.busy(!after.isWhere(before)), paths.pause());
+        return ReconcileScheduler.min(scheduler.nextPollDelay(!after.hasSameProgress(before)), paths.pause());
     }
 
-    /**
-     * Puts the routing rules into force. A failure is logged once; the tunnels and all else go on without the rules.
-     */
-    private void keep(Ways ways) {
-        host.confine(ways);
+    /** Applies the routing rules. A failure is logged once and does not affect the rest of the pass. */
+    private void applyRoutes(Ways routeConfig) {
+        host.applyLeakGuard(routeConfig);
         try {
-            tunnel.keep(ways);
+            tunnel.keep(routeConfig);
         } catch (TunnelException e) {
-            String problem = String.valueOf(e.getMessage());
-            if (!problem.equals(wayless)) {
-                LOGGER.log(Level.ERROR, problem);
+            String error = String.valueOf(e.getMessage());
+            if (!error.equals(lastRoutingError)) {
+                LOGGER.log(Level.ERROR, error);
             }
-            wayless = problem;
+            lastRoutingError = error;
         }
     }
 
-    private void hearWhoLeft(Netmap current, Netmap.Member self) {
+    private void receiveLeaveSignals(Netmap netmap, Netmap.Member self) {
         if (self.addresses().isEmpty()) {
             return;
         }
-        Set<Address> heard = signals.heard(self.addresses().get(0));
-        if (!heard.isEmpty()) {
-            current.members().stream()
-                    .filter(member -> member.addresses().stream().anyMatch(heard::contains))
+        Set<Address> senders = signaler.heard(self.addresses().get(0));
+        if (!senders.isEmpty()) {
+            netmap.members().stream()
+                    .filter(member -> member.addresses().stream().anyMatch(senders::contains))
                     .forEach(member -> paths.leftBy(member.id()));
         }
     }
 
     /**
-     * Takes the next step of a key rotation. New keys are stored before they are used, so that the next agent knows
-     * each key that an interface has.
+     * Advances the key rotation by one step. New keys are persisted before use, so that a restarted agent recognizes
+     * every key on its interfaces.
      */
-    private void turnKeys(Netmap.Member self, ActualNetwork actual) throws IOException {
-        WireGuardKeys turned = keys.turned(self, actual, () -> PrivateKey.generate(new SecureRandom()));
-        if (!turned.equals(keys)) {
-            store.saveKeys(turned);
-            keys = turned;
+    private void advanceKeyRotation(Netmap.Member self, ActualNetwork actual) throws IOException {
+        WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
+        if (!updated.equals(keys)) {
+            store.saveKeys(updated);
+            keys = updated;
         }
     }
 
     /**
-     * Publishes the next key of a plane. By now it is stored, nothing is left to change, and a key of the spare plane
-     * is set there.
+     * Publishes the next key of the rotating slot. At this point the key is persisted, no changes are pending, and a
+     * spare key is already set on its interface.
      */
     private void publishNextKey(Netmap.Member self, ActualNetwork actual) {
-        for (InterfaceSlot plane : InterfaceSlot.values()) {
-            PrivateKey next = keys.next(plane);
-            boolean rekeys = DesiredNetworks.phase(self) == DesiredNetworks.phaseThatRekeys(plane);
-            boolean ready = plane == InterfaceSlot.MAIN
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            PrivateKey next = keys.next(slot);
+            boolean rekeying = DesiredNetworkFactory.phase(self) == DesiredNetworkFactory.rekeyPhase(slot);
+            boolean ready = slot == InterfaceSlot.MAIN
                     || (next != null
                             && Objects.equals(next.publicKey(), actual.spare().publicKey()));
-            if (rekeys && next != null && ready) {
-                reporting.publish(plane, next.publicKey());
+            if (rekeying && next != null && ready) {
+                reporter.publishKey(slot, next.publicKey());
             }
         }
     }

@@ -16,36 +16,37 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Writes files that exist whole or not at all: each is written beside, forced to the disk and renamed, and the folder
- * is forced too. Only the owner can read them, except for published ones.
+ * Writes files atomically by writing a temporary file, syncing it, renaming it and syncing the directory. Files are
+ * readable only by their owner, except those written by {@link #writePublic}.
  */
 public final class AtomicFiles {
-    private static final String OWNER_FOLDER = "rwx------";
+    private static final String OWNER_DIRECTORY = "rwx------";
     private static final String OWNER_FILE = "rw-------";
     private static final String PUBLIC_FILE = "rw-r--r--";
 
     private AtomicFiles() {}
 
-    /** Makes a folder, with those above it, that only the owner enters; leaves one that exists as it is. */
-    public static void makeFolder(Path folder) throws IOException {
+    /** Creates a directory and its parents with mode 0700. Leaves an existing directory unchanged. */
+    public static void createDirectory(Path directory) throws IOException {
         try {
-            if (!Files.isDirectory(folder)) {
+            if (!Files.isDirectory(directory)) {
                 Files.createDirectories(
-                        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_FOLDER)));
+                        directory,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_DIRECTORY)));
             }
         } catch (IOException e) {
-            throw explained(folder, e);
+            throw withHint(directory, e);
         }
     }
 
-    /** Puts the bytes into the file, mode 0600, in one step. */
+    /** Atomically writes the bytes to the file with mode 0600. */
     public static void write(Path file, byte[] bytes) throws IOException {
-        Path beside = file.resolveSibling(file.getFileName() + ".new");
+        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
         try {
-            Files.deleteIfExists(beside);
+            Files.deleteIfExists(tempFile);
             Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             try (FileChannel channel = FileChannel.open(
-                    beside,
+                    tempFile,
                     options,
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_FILE)))) {
                 ByteBuffer buffer = ByteBuffer.wrap(bytes);
@@ -54,52 +55,52 @@ public final class AtomicFiles {
                 }
                 channel.force(true);
             }
-            Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            Path folder = file.toAbsolutePath().getParent();
-            if (folder != null) {
-                try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Path directory = file.toAbsolutePath().getParent();
+            if (directory != null) {
+                try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                     channel.force(true);
                 }
             }
         } catch (IOException e) {
-            IOException explained = explained(file, e);
+            IOException failure = withHint(file, e);
             try {
-                Files.deleteIfExists(beside);
-            } catch (IOException left) {
-                explained.addSuppressed(left);
+                Files.deleteIfExists(tempFile);
+            } catch (IOException cleanupFailure) {
+                failure.addSuppressed(cleanupFailure);
             }
-            throw explained;
+            throw failure;
         }
     }
 
     /**
-     * Puts text into a file that everybody may read, mode 0644, in one step. It is not forced to the disk: for what is
-     * written again soon.
+     * Atomically writes the text to a world-readable file (mode 0644). Does not sync, so use it only for files that are
+     * rewritten frequently.
      */
-    public static void publish(Path file, String text) throws IOException {
-        Path beside = file.resolveSibling(file.getFileName() + ".new");
+    public static void writePublic(Path file, String text) throws IOException {
+        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
         try {
-            Files.deleteIfExists(beside);
-            Files.writeString(beside, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            // The mode does not depend on the process's umask. If somebody put a link in its place, no other file is
-            // changed.
-            Files.getFileAttributeView(beside, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+            Files.deleteIfExists(tempFile);
+            Files.writeString(tempFile, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            // Set the mode explicitly to override the umask. Do not follow links, in case the file was replaced with a
+            // symlink.
+            Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
                     .setPermissions(PosixFilePermissions.fromString(PUBLIC_FILE));
-            Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            Files.deleteIfExists(beside);
+            Files.deleteIfExists(tempFile);
             throw e;
         }
     }
 
-    /** Returns an exception whose message, one line, says which file it is and what to do. */
-    private static IOException explained(Path path, IOException e) {
+    /** Wraps the exception with a one-line message that names the file and suggests a fix. */
+    private static IOException withHint(Path path, IOException e) {
         if (e instanceof AccessDeniedException) {
             return new IOException("no right to write " + path + ": run as its owner, or choose another --data", e);
         }
-        String given = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
-        String reason = given == null ? e.getClass().getSimpleName() : given;
-        String mend = reason.contains("No space") || reason.contains("quota") ? "free the disk" : "mend that";
-        return new IOException("cannot write " + path + ": " + reason + "; " + mend + ", or choose another --data", e);
+        String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
+        String reason = detail == null ? e.getClass().getSimpleName() : detail;
+        String hint = reason.contains("No space") || reason.contains("quota") ? "free the disk" : "mend that";
+        return new IOException("cannot write " + path + ": " + reason + "; " + hint + ", or choose another --data", e);
     }
 }

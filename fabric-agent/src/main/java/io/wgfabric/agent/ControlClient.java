@@ -22,157 +22,159 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Sends requests to whichever manager answers, as JSON over HTTP/2 and TLS 1.3. The manager that answered last is asked
- * first the next time. Thread-safe; calls block.
+ * Client for the manager API that fails over between managers. Sends JSON over HTTP/2 and TLS 1.3, and tries the
+ * manager that last responded first. Thread-safe; calls block.
  */
 public final class ControlClient {
     /**
-     * The time after a slow connection in which requests begin with the long timeout. A handshake that is given up has
-     * cost the manager all the same, so agents that come back together and are all in a hurry would keep it busy for
-     * nothing.
+     * How long requests start with the long connect timeout after a connect has timed out. An abandoned TLS handshake
+     * still costs the manager CPU, so agents that reconnect together with short timeouts would keep it busy without
+     * progress.
      */
-    private static final Duration PATIENT = Duration.ofSeconds(30);
+    private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
 
-    /** The time in which a manager has to answer; longer than it gives the cluster to decide. */
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(12);
+    /** The response timeout, which exceeds the time that a manager waits for the cluster to commit. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(12);
 
-    /**
-     * The time for which a call is repeated while managers say that they cannot decide now: longer than an election
-     * takes.
-     */
-    private static final Duration PATIENCE = Duration.ofSeconds(6);
+    /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    /** The longer time for a request that a person or a machine waits for, and that is lost without an answer. */
-    private static final Duration LONG_PATIENCE = Duration.ofMinutes(1);
+    /** The longer retry timeout, for requests that a user or program waits on and that would otherwise be lost. */
+    private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The header by which a manager tells an operator where all managers are: {@code HOST:PORT}, divided by commas. */
+    /** The response header that lists all managers for an operator, as comma-separated {@code HOST:PORT} values. */
     public static final String MANAGERS_HEADER = "Fabric-Managers";
 
-    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-    /** The largest answer that is read, in bytes. */
-    private static final int MAX_ANSWER = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-    private final Managers managers;
-    private volatile HttpClients clients;
+    private final ManagerAddressList managers;
+    private volatile HttpClientPool clients;
 
     /**
-     * The last time, by {@link System#nanoTime}, at which no manager could be connected to soon enough; null before the
-     * first.
+     * The {@link System#nanoTime} of the last connect timeout that left no manager reachable, or null if there was
+     * none.
      */
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
-    private volatile String toldManagers = "";
+    private volatile String advertisedManagers = "";
 
-    /** The manager that served the latest {@link #open}; empty before the first. */
+    /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /** The number of times that a second manager did not answer; after each it is another one's turn. */
-    private final AtomicInteger mute = new AtomicInteger();
+    /** The number of failed requests to a secondary manager. Each failure moves on to the next manager. */
+    private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
-     * @param managers {@code HOST:PORT}, at least one
-     * @param bearer an operator's credential, or null for a client that shows a certificate or needs no credential
+     * @param managers at least one {@code HOST:PORT}
+     * @param bearer an operator credential, or null if the client presents a certificate or needs no credential
      */
     public ControlClient(SSLContext tls, List<String> managers, @Nullable String bearer) {
-        this(new HttpClients(() -> tls), managers, bearer);
+        this(new HttpClientPool(() -> tls), managers, bearer);
     }
 
-    ControlClient(HttpClients clients, List<String> managers, @Nullable String bearer) {
+    ControlClient(HttpClientPool clients, List<String> managers, @Nullable String bearer) {
         this.clients = clients;
-        this.managers = new Managers(managers);
+        this.managers = new ManagerAddressList(managers);
         this.bearer = bearer;
     }
 
-    /** Returns a client for one manager alone. It goes on to show the certificate that is shown now. */
-    public ControlClient at(String manager) {
-        return at(List.of(manager));
+    /** Returns a client for a single manager. It keeps presenting the current certificate. */
+    public ControlClient forManagers(String manager) {
+        return forManagers(List.of(manager));
     }
 
-    /** Returns a client with the same connections, which asks these managers in this order. */
-    public ControlClient at(List<String> others) {
-        return new ControlClient(clients, others, bearer);
+    /** Returns a client that shares this client's connections and tries the given managers in order. */
+    public ControlClient forManagers(List<String> addresses) {
+        return new ControlClient(clients, addresses, bearer);
     }
 
     /**
-     * Shows another certificate from the next request on. Neither connections nor sessions of the old one are used
-     * again; a stream that is open lives on until it is closed.
+     * Replaces the TLS context for subsequent requests. Existing connections and sessions are not reused, but an open
+     * stream continues until it is closed.
      */
     void setTls(SSLContext newTls) {
-        clients = new HttpClients(() -> newTls);
+        clients = new HttpClientPool(() -> newTls);
     }
 
     private boolean isSlow() {
         Long since = slowSince;
-        return since != null && System.nanoTime() - since < PATIENT.toNanos();
+        return since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos();
     }
 
-    /** Whether to try once more, with more time. */
-    private boolean becomesPatient(boolean patient, boolean timedOut) {
+    /** Records a connect timeout, if any, and returns whether to retry with the long timeout. */
+    private boolean shouldRetryWithLongTimeout(boolean longTimeout, boolean timedOut) {
         if (timedOut) {
             slowSince = System.nanoTime();
         }
-        return timedOut && !patient;
+        return timedOut && !longTimeout;
     }
 
-    /** Makes new connections for the next requests, since the old ones have fallen silent. */
+    /** Discards the current connections, which have become unresponsive. Subsequent requests open new ones. */
     void reconnect() {
-        clients.forgetAll();
+        clients.discardAll();
     }
 
-    /** Sets which managers there are; the order is the order of asking. */
+    /** Sets the manager addresses in the order in which they are tried. */
     public void setManagers(List<String> newManagers) {
-        managers.set(newManagers);
+        managers.setUnderlay(newManagers);
     }
 
     public List<String> managers() {
-        return managers.outside();
+        return managers.underlay();
     }
 
-    /** @param newWithin addresses of managers in the fabric, for a client that is in it */
-    void setWithin(List<String> newWithin) {
-        managers.setWithin(newWithin);
+    /** @param addresses the managers' overlay addresses, for a client that is on the overlay */
+    void setOverlayAddresses(List<String> addresses) {
+        managers.setOverlay(addresses);
     }
 
-    /** Asks managers in turn until one decides, under a new request id. */
-    public <T> T call(String method, String path, @Nullable Object body, Class<T> answer) {
-        return call(method, path, body, answer, UUID.randomUUID().toString());
+    /** Sends a request with a new request ID, trying each manager until one returns a definite result. */
+    public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType) {
+        return call(method, path, body, responseType, UUID.randomUUID().toString());
     }
 
     /**
-     * Asks managers in turn until one decides. All attempts are one request to them: they carry one request id.
+     * Sends a request, trying each manager until one returns a definite result. All attempts carry the same request ID.
      *
-     * @param answer the type as which the answer is read; {@code String} for its text, {@code Void} for none
-     * @throws ControlException if a manager refuses, none has a majority, none could decide within 6 s, or none could
-     *     be connected to, at the second try within 8 s each
+     * @param responseType the response type; {@code String} for the raw text, {@code Void} for none
+     * @throws ControlException if a manager rejects the request, there is no quorum, no manager can commit within 6 s,
+     *     or no manager accepts a connection (the second attempt waits 8 s for each)
      */
-    public <T> T call(String method, String path, @Nullable Object body, Class<T> answer, String requestId) {
-        return call(method, path, body, answer, requestId, ANSWER_TIMEOUT, PATIENCE);
+    public <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, String requestId) {
+        return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, RETRY_TIMEOUT);
     }
 
     /**
-     * Asks managers in turn for up to a minute, while any manager takes the request but gives no answer or finds no
-     * majority. Managers that are short of time may need longer for an election than {@link #call} waits.
+     * Sends a request and retries for up to a minute while managers accept it but do not respond or have no quorum.
+     * Overloaded managers can take longer to elect a leader than {@link #call} waits.
      */
-    <T> T insist(String method, String path, Object body, Class<T> answer, String requestId) {
-        return call(method, path, body, answer, requestId, ANSWER_TIMEOUT, LONG_PATIENCE);
+    <T> T callWithLongRetry(String method, String path, Object body, Class<T> responseType, String requestId) {
+        return call(method, path, body, responseType, requestId, RESPONSE_TIMEOUT, LONG_RETRY_TIMEOUT);
     }
 
-    /** Asks managers in turn for something that is soon of no more use: each manager has this long to answer. */
-    <T> T call(String method, String path, @Nullable Object body, Class<T> answer, Duration timeout) {
-        return call(method, path, body, answer, UUID.randomUUID().toString(), timeout, PATIENCE);
+    /** Sends a time-sensitive request, giving each manager the specified time to respond. */
+    <T> T call(String method, String path, @Nullable Object body, Class<T> responseType, Duration timeout) {
+        return call(method, path, body, responseType, UUID.randomUUID().toString(), timeout, RETRY_TIMEOUT);
     }
 
-    /** Asks one manager, once. */
-    <T> T callAt(String manager, String method, String path, @Nullable Object body, Class<T> answer, Duration timeout) {
-        return ask(
+    /** Sends a request to one manager without retrying. */
+    <T> T callOnce(
+            String manager,
+            String method,
+            String path,
+            @Nullable Object body,
+            Class<T> responseType,
+            Duration timeout) {
+        return execute(
                 clients.get(false),
                 manager,
                 method,
                 path,
                 body,
-                answer,
+                responseType,
                 UUID.randomUUID().toString(),
                 timeout);
     }
@@ -181,142 +183,148 @@ public final class ControlClient {
             String method,
             String path,
             @Nullable Object body,
-            Class<T> answer,
+            Class<T> responseType,
             String requestId,
             Duration timeout,
-            Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
-        boolean insists = patience.equals(LONG_PATIENCE);
-        boolean patient = isSlow();
+            Duration retryTimeout) {
+        long deadline = System.nanoTime() + retryTimeout.toNanos();
+        boolean longRetry = retryTimeout.equals(LONG_RETRY_TIMEOUT);
+        boolean longTimeout = isSlow();
         while (true) {
-            ControlException undecided = null;
-            boolean hopeless = !insists;
-            boolean slow = false;
+            ControlException retryable = null;
+            boolean giveUp = !longRetry;
+            boolean connectTimedOut = false;
             ControlException unreachable = null;
-            for (String manager : managers.asked()) {
-                HttpClient client = clients.get(patient);
+            for (String manager : managers.inOrder()) {
+                HttpClient client = clients.get(longTimeout);
                 try {
-                    T result = ask(client, manager, method, path, body, answer, requestId, timeout);
+                    T result = execute(client, manager, method, path, body, responseType, requestId, timeout);
                     managers.prefer(manager);
                     return result;
                 } catch (ControlException e) {
-                    if (e.isRefusal()) {
+                    if (e.isRejection()) {
                         throw e;
                     }
-                    // A manager reports no majority only when an election would be over: if no other one says anything
-                    // else, waiting is of no use.
-                    hopeless &= e.status() == ControlException.UNREACHABLE || e.is(ProblemType.NO_MAJORITY);
-                    boolean taken = e.status() != ControlException.UNREACHABLE
-                            || (insists && e.slug().equals(ControlException.UNANSWERED));
-                    undecided = taken ? e : undecided;
-                    unreachable = unreachable == null || unreachable.isWithoutEffect() ? e : unreachable;
-                    slow |= HttpClients.isConnecting(e);
+                    // A manager reports no quorum only after waiting out an election, so retrying is pointless unless
+                    // another manager responds differently.
+                    giveUp &= e.status() == ControlException.UNREACHABLE || e.is(ProblemType.NO_MAJORITY);
+                    boolean delivered = e.status() != ControlException.UNREACHABLE
+                            || (longRetry && e.slug().equals(ControlException.NO_RESPONSE));
+                    retryable = delivered ? e : retryable;
+                    unreachable = unreachable == null || unreachable.hadNoEffect() ? e : unreachable;
+                    connectTimedOut |= HttpClientPool.isConnectTimeout(e);
                 }
             }
-            if (undecided == null && becomesPatient(patient, slow)) {
-                patient = true;
+            if (retryable == null && shouldRetryWithLongTimeout(longTimeout, connectTimedOut)) {
+                longTimeout = true;
                 continue;
             }
-            if (undecided == null || hopeless || System.nanoTime() > deadline) {
-                throw Objects.requireNonNull(undecided == null ? unreachable : undecided);
+            if (retryable == null || giveUp || System.nanoTime() > deadline) {
+                throw Objects.requireNonNull(retryable == null ? unreachable : retryable);
             }
-            pause();
+            sleepBeforeRetry();
         }
     }
 
-    private <T> T ask(
+    private <T> T execute(
             HttpClient client,
             String manager,
             String method,
             String path,
             @Nullable Object body,
-            Class<T> answer,
+            Class<T> responseType,
             String requestId,
             Duration timeout) {
-        Answer response;
+        RawResponse response;
         try {
             response = send(client, manager, request(manager, method, path, body, requestId, timeout));
         } catch (ControlException e) {
-            clients.forgetIfLate(client, e);
+            clients.discardOnTimeout(client, e);
             throw e;
         }
         if (response.status() >= 400) {
-            throw ControlException.problem(manager, response.status(), response.body());
+            throw ControlException.fromResponse(manager, response.status(), response.body());
         }
-        if (answer == Void.class) {
-            return cast(answer, null);
+        if (responseType == Void.class) {
+            return cast(responseType, null);
         }
-        if (answer == String.class) {
-            return answer.cast(new String(response.body(), StandardCharsets.UTF_8));
+        if (responseType == String.class) {
+            return responseType.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return RecordCodec.readResponse(response.body(), answer);
+            return RecordCodec.readResponse(response.body(), responseType);
         } catch (JacksonException e) {
             throw new ControlException(
                     response.status(), "unreadable", "manager " + manager + " gave an answer that cannot be read", e);
         }
     }
 
-    /** A call for {@code Void} has nothing to return. */
+    /** Casts a value that is null when the response type is {@code Void}. */
     @SuppressWarnings("NullAway")
     private static <T> T cast(Class<T> type, @Nullable Object value) {
         return type.cast(value);
     }
 
     /**
-     * Opens a stream of lines from one manager, the preferred one first. The caller closes it; closing ends a blocked
-     * read.
+     * Opens a line-delimited stream, trying the preferred manager first. The caller must close the stream, which also
+     * aborts a blocked read.
      *
-     * @throws ControlException if a manager refuses, or none could be connected to, at the second try within 8 s each
+     * @throws ControlException if a manager rejects the request, or no manager accepts a connection (the second attempt
+     *     waits 8 s for each)
      */
-    public InputStream open(String path) {
-        boolean patient = isSlow();
+    public InputStream openStream(String path) {
+        boolean longTimeout = isSlow();
         while (true) {
-            ControlException last = null;
-            boolean slow = false;
-            for (String manager : managers.asked()) {
-                HttpClient client = clients.get(patient);
+            ControlException lastFailure = null;
+            boolean connectTimedOut = false;
+            for (String manager : managers.inOrder()) {
+                HttpClient client = clients.get(longTimeout);
                 try {
                     HttpRequest request = request(
                                     manager, path, UUID.randomUUID().toString())
-                            .timeout(ANSWER_TIMEOUT)
+                            .timeout(RESPONSE_TIMEOUT)
                             .build();
                     HttpResponse<InputStream> response = sendForStream(client, manager, request);
                     managers.prefer(manager);
                     streamManager = manager;
                     return response.body();
                 } catch (ControlException e) {
-                    if (e.isRefusal()) {
+                    if (e.isRejection()) {
                         throw e;
                     }
-                    clients.forgetIfLate(client, e);
-                    last = e;
-                    slow |= HttpClients.isConnecting(e);
+                    clients.discardOnTimeout(client, e);
+                    lastFailure = e;
+                    connectTimedOut |= HttpClientPool.isConnectTimeout(e);
                 }
             }
-            if (!becomesPatient(patient, slow)) {
-                throw last == null ? new ControlException(0, "unreachable", "there is no manager to ask") : last;
+            if (!shouldRetryWithLongTimeout(longTimeout, connectTimedOut)) {
+                throw lastFailure == null
+                        ? new ControlException(0, "unreachable", "there is no manager to ask")
+                        : lastFailure;
             }
-            patient = true;
+            longTimeout = true;
         }
     }
 
-    /** The random id of this process, so that a manager notices when a copy of this node sends requests too. */
-    private static final String PROGRAM = UUID.randomUUID().toString();
+    /** A random ID for this process, which lets managers detect a cloned node. */
+    private static final String PROCESS_ID = UUID.randomUUID().toString();
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record Answer(int status, byte[] body) {}
+    private record RawResponse(int status, byte[] body) {}
 
     private HttpRequest.Builder request(String manager, String path, String requestId) {
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
                 .header("Idempotency-Key", requestId)
-                .header(Heartbeat.PROGRAM_HEADER, PROGRAM);
+                .header(Heartbeat.PROGRAM_HEADER, PROCESS_ID);
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 
-    /** Returns the addresses of the managers from the newest answer that an operator got; empty if none named them. */
-    public List<String> toldManagers() {
-        return toldManagers.isEmpty() ? List.of() : List.of(toldManagers.split(",", -1));
+    /**
+     * Returns the manager addresses most recently sent in a response to an operator, or an empty list if there were
+     * none.
+     */
+    public List<String> advertisedManagers() {
+        return advertisedManagers.isEmpty() ? List.of() : List.of(advertisedManagers.split(",", -1));
     }
 
     private HttpRequest request(
@@ -330,12 +338,12 @@ public final class ControlClient {
                 .build();
     }
 
-    private Answer send(HttpClient client, String manager, HttpRequest request) {
+    private RawResponse send(HttpClient client, String manager, HttpRequest request) {
         try {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
-            response.headers().firstValue(MANAGERS_HEADER).ifPresent(told -> toldManagers = told);
+            response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
             try (InputStream body = response.body()) {
-                return new Answer(response.statusCode(), body.readNBytes(MAX_ANSWER));
+                return new RawResponse(response.statusCode(), body.readNBytes(MAX_RESPONSE_BYTES));
             }
         } catch (IOException e) {
             throw ControlException.unreachable(manager, e);
@@ -349,7 +357,7 @@ public final class ControlClient {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
             if (response.statusCode() >= 400) {
                 try (InputStream body = response.body()) {
-                    throw ControlException.problem(manager, response.statusCode(), body.readNBytes(1 << 16));
+                    throw ControlException.fromResponse(manager, response.statusCode(), body.readNBytes(1 << 16));
                 }
             }
             return response;
@@ -365,32 +373,32 @@ public final class ControlClient {
         return new ControlException(ControlException.UNREACHABLE, "interrupted", "interrupted while asking", e);
     }
 
-    static void pause() {
+    static void sleepBeforeRetry() {
         try {
-            Thread.sleep(PAUSE.toMillis());
+            Thread.sleep(RETRY_DELAY.toMillis());
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
     }
 
     /**
-     * Sends a message to one of the managers that are not preferred, if there is one; does not wait for the answer.
+     * Sends a request asynchronously to a manager other than the preferred one, if there is one.
      *
-     * @param turn the same number for the same manager, since a new connection costs more than the message itself
+     * @param index selects the manager; keep it stable, because a new connection costs more than the request
      */
-    void tellAnother(int turn, String path, Object body, Duration timeout) {
-        List<String> known = managers.outside();
-        if (known.size() > 1) {
-            String other = known.get(1 + Math.floorMod(turn + mute.get(), known.size() - 1));
+    void sendToSecondary(int index, String path, Object body, Duration timeout) {
+        List<String> addresses = managers.underlay();
+        if (addresses.size() > 1) {
+            String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
             HttpRequest request =
-                    request(other, "POST", path, body, UUID.randomUUID().toString(), timeout);
+                    request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
             var unused = clients.get(false)
                     .sendAsync(request, BodyHandlers.discarding())
-                    .whenComplete((answer, failure) -> mute.addAndGet(failure == null ? 0 : 1));
+                    .whenComplete((response, failure) -> secondaryFailures.addAndGet(failure == null ? 0 : 1));
         }
     }
 
-    /** Asks the manager of the latest stream last from now on. */
+    /** Moves the manager that served the latest stream to the end of the list. */
     void demoteStreamManager() {
         managers.demote(streamManager);
     }

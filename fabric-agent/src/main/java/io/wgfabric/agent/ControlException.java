@@ -16,28 +16,30 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * A manager refused, or none could be asked. The message is one line for an operator.
+ * Thrown when a manager rejects a request or no manager is reachable. The message is a single line for an operator.
  *
- * <p>After a refusal a repeat is refused again. If no manager could be asked, or none knows the outcome, the same
- * request may be repeated under the same request id.
+ * <p>A rejected request fails again if it is retried. If no manager was reachable or the outcome is unknown, the
+ * request can be retried with the same request ID.
  */
 public final class ControlException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private static final int TOO_MANY = 429;
-    private static final int UNDECIDED = 503;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final int SERVICE_UNAVAILABLE = 503;
 
-    /** Java's message for a connection that is closed during the handshake, if it throws no {@link EOFException}. */
-    private static final String ENDED_BY_MANAGER = "Remote host terminated the handshake";
+    /**
+     * The JDK's message for a connection closed during the TLS handshake, when it does not throw {@link EOFException}.
+     */
+    private static final String HANDSHAKE_TERMINATED = "Remote host terminated the handshake";
 
-    /** The status where no manager answered. */
+    /** The status code used when no manager responded. */
     public static final int UNREACHABLE = 0;
 
     private final int status;
     private final String slug;
     private final transient StateVersion asOf;
 
-    /** The id of the refused request, as the managers record it; null where it is not known. */
+    /** The ID of the rejected request as recorded by the managers, or null if unknown. */
     private final transient @Nullable RequestId request;
 
     public ControlException(int status, String slug, String message, Throwable cause) {
@@ -48,11 +50,11 @@ public final class ControlException extends RuntimeException {
         this.request = null;
     }
 
-    private ControlException(ControlException of, RequestId request) {
-        super(of.getMessage(), of.getCause() == null ? of : of.getCause());
-        this.status = of.status;
-        this.slug = of.slug;
-        this.asOf = of.asOf;
+    private ControlException(ControlException original, RequestId request) {
+        super(original.getMessage(), original.getCause() == null ? original : original.getCause());
+        this.status = original.status;
+        this.slug = original.slug;
+        this.asOf = original.asOf;
         this.request = request;
     }
 
@@ -68,8 +70,8 @@ public final class ControlException extends RuntimeException {
         this.request = null;
     }
 
-    /** Returns the exception for an answer that is no success: a problem document (RFC 9457), or only a status. */
-    static ControlException problem(String manager, int status, byte[] body) {
+    /** Creates an exception from an error response, whose body may be an RFC 9457 problem document. */
+    static ControlException fromResponse(String manager, int status, byte[] body) {
         String slug = "http-" + status;
         StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " answered with status " + status;
@@ -82,16 +84,16 @@ public final class ControlException extends RuntimeException {
                     Long.parseLong(problem.getOrDefault("epoch", "0")),
                     new Revision(Long.parseLong(problem.getOrDefault("revision", "0"))));
         } catch (JacksonException | IllegalArgumentException e) {
-            // An answer that is no problem document says no more than its status.
+            // The body is not a problem document, so only the status is known.
             return new ControlException(status, slug, detail, e);
         }
         return new ControlException(status, slug, detail, asOf);
     }
 
-    /** Returns the exception for a manager that gave no answer, with a message that says what to do. */
+    /** Creates an exception for a manager that did not respond, with a message that suggests a fix. */
     static ControlException unreachable(String manager, IOException e) {
         if (hasCause(e, SSLHandshakeException.class)
-                && (hasCause(e, EOFException.class) || rootMessage(e).equals(ENDED_BY_MANAGER))) {
+                && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
             return new ControlException(
                     UNREACHABLE,
                     "unreachable",
@@ -114,7 +116,7 @@ public final class ControlException extends RuntimeException {
         }
         return new ControlException(
                 UNREACHABLE,
-                UNANSWERED,
+                NO_RESPONSE,
                 "manager " + manager + " gave no answer (" + rootMessage(e)
                         + "); it may have done what was asked: look, or ask the same again",
                 e);
@@ -137,26 +139,29 @@ public final class ControlException extends RuntimeException {
         return root.getMessage() == null ? "" : root.getMessage();
     }
 
-    /** Returns this exception with the id of the request, as the managers record it. */
-    ControlException of(RequestId refused) {
-        return new ControlException(this, refused);
+    /** Returns a copy of this exception with the request ID that the managers recorded. */
+    ControlException withRequestId(RequestId requestId) {
+        return new ControlException(this, requestId);
     }
 
     public @Nullable RequestId request() {
         return request;
     }
 
-    /** The state that the manager decided from; {@link StateVersion#NONE} where it does not say. */
+    /**
+     * Returns the state version on which the manager based its decision, or {@link StateVersion#NONE} if it reported
+     * none.
+     */
     public StateVersion asOf() {
         return asOf;
     }
 
-    /** The HTTP status, or {@link #UNREACHABLE}. */
+    /** Returns the HTTP status, or {@link #UNREACHABLE}. */
     public int status() {
         return status;
     }
 
-    /** The stable name of the problem, such as {@code token-expired}. */
+    /** Returns the stable identifier of the problem type, such as {@code token-expired}. */
     public String slug() {
         return slug;
     }
@@ -169,24 +174,26 @@ public final class ControlException extends RuntimeException {
         return slug.equals(reason.slug());
     }
 
-    /** The slug where a connection was made but no answer came: what was asked for may have been done. */
-    static final String UNANSWERED = "unanswered";
+    /** The slug for a request that was sent but got no response, and may therefore have been applied. */
+    static final String NO_RESPONSE = "unanswered";
 
-    /** Whether it is known that nothing was done: a manager refused, or none could even be asked. */
-    public boolean isWithoutEffect() {
-        return isRefusal() || status == TOO_MANY || (status == UNREACHABLE && !slug.equals(UNANSWERED));
+    /** Returns whether the request is known not to have been applied, because it was rejected or never sent. */
+    public boolean hadNoEffect() {
+        return isRejection() || status == TOO_MANY_REQUESTS || (status == UNREACHABLE && !slug.equals(NO_RESPONSE));
     }
 
-    /** Whether managers that start, or come back, may answer the same request. */
-    boolean isPassing() {
-        return status == TOO_MANY || status == UNDECIDED || slug.equals("unreachable") || slug.equals(UNANSWERED);
+    /** Returns whether the same request may succeed once the managers have started or recovered. */
+    boolean isTransient() {
+        return status == TOO_MANY_REQUESTS
+                || status == SERVICE_UNAVAILABLE
+                || slug.equals("unreachable")
+                || slug.equals(NO_RESPONSE);
     }
 
     /**
-     * Whether a manager decided against the request, so that asking again is no use; too many requests (429) is for now
-     * only.
+     * Returns whether a manager rejected the request permanently. Rate limiting (429) is temporary and does not count.
      */
-    public boolean isRefusal() {
-        return status >= 400 && status < 500 && status != TOO_MANY;
+    public boolean isRejection() {
+        return status >= 400 && status < 500 && status != TOO_MANY_REQUESTS;
     }
 }

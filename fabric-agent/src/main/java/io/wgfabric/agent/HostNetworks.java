@@ -25,23 +25,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the networks that this machine is in, and those that overlap with a cluster's pools. Where they do, one hides
- * the other, and the routing table decides which one.
+ * Lists the subnets attached to this host and detects overlaps with the cluster's address pools. Where they overlap,
+ * the routing table decides which one shadows the other.
  */
 public final class HostNetworks {
-    /** The port of the discard service (RFC 863); nothing is sent there. */
-    private static final int DISCARD = 9;
+    /** The port of the discard service (RFC 863). No packet is sent to it. */
+    private static final int DISCARD_PORT = 9;
 
     private HostNetworks() {}
 
     /**
-     * An address of an interface.
+     * An address assigned to a network interface.
      *
-     * @param length the length of its network's prefix
-     * @param tunnel whether what is sent by it travels inside something else, as with a VPN
+     * @param length the prefix length
+     * @param tunnel whether the interface encapsulates its traffic, as a VPN does
      */
-    record Attached(String interfaceName, Address address, int length, boolean tunnel) {
-        Attached(String interfaceName, Address address, int length) {
+    record AttachedAddress(String interfaceName, Address address, int length, boolean tunnel) {
+        AttachedAddress(String interfaceName, Address address, int length) {
             this(interfaceName, address, length, false);
         }
 
@@ -50,9 +50,9 @@ public final class HostNetworks {
         }
     }
 
-    /** A pool, and a network that this machine has besides. */
-    public record Overlap(Prefix pool, String interfaceName, Prefix network) {
-        /** One line for people. */
+    /** An overlap between an address pool and a subnet attached to this host. */
+    public record PoolOverlap(Prefix pool, String interfaceName, Prefix network) {
+        /** Returns a one-line description of the overlap. */
         public String text() {
             return "the cluster's pool " + pool + " overlaps with " + network + " on interface " + interfaceName
                     + " of this host";
@@ -60,141 +60,141 @@ public final class HostNetworks {
     }
 
     /**
-     * Returns the overlaps of the pools with the networks of this machine, without those of the fabric's own
-     * interfaces. Pure.
+     * Returns the overlaps between the pools and the attached subnets, ignoring the overlay interfaces.
      *
-     * @param own the names of those interfaces
+     * @param overlayInterfaces the names of the overlay interfaces
      */
-    static List<Overlap> overlaps(Collection<Prefix> pools, List<Attached> attached, Set<String> own) {
-        List<Overlap> found = new ArrayList<>();
-        for (Attached each : attached) {
+    static List<PoolOverlap> overlaps(
+            Collection<Prefix> pools, List<AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<PoolOverlap> overlaps = new ArrayList<>();
+        for (AttachedAddress entry : attached) {
             for (Prefix pool : pools) {
-                if (!own.contains(each.interfaceName()) && pool.overlaps(each.network())) {
-                    found.add(new Overlap(pool, each.interfaceName(), each.network()));
+                if (!overlayInterfaces.contains(entry.interfaceName()) && pool.overlaps(entry.network())) {
+                    overlaps.add(new PoolOverlap(pool, entry.interfaceName(), entry.network()));
                 }
             }
         }
-        return List.copyOf(found);
+        return List.copyOf(overlaps);
     }
 
-    /** Returns the first candidate that overlaps with no network that this host is in; the last one if all do. */
+    /** Returns the first candidate that overlaps with no attached subnet, or the last candidate if all overlap. */
     public static Prefix firstFree(List<Prefix> candidates) {
         return firstFree(candidates, attached());
     }
 
-    static Prefix firstFree(List<Prefix> candidates, List<Attached> attached) {
+    static Prefix firstFree(List<Prefix> candidates, List<AttachedAddress> attached) {
         return candidates.stream()
-                .filter(each -> overlaps(List.of(each), attached, Set.of()).isEmpty())
+                .filter(candidate ->
+                        overlaps(List.of(candidate), attached, Set.of()).isEmpty())
                 .findFirst()
                 .orElse(candidates.get(candidates.size() - 1));
     }
 
-    /** Returns the networks of the interfaces, without those of the fabric's own. Pure. */
-    static Set<Prefix> networks(List<Attached> attached, Set<String> own) {
-        return networks(attached.stream(), own);
+    /** Returns the subnets of all interfaces except the overlay interfaces. */
+    static Set<Prefix> networks(List<AttachedAddress> attached, Set<String> overlayInterfaces) {
+        return networks(attached.stream(), overlayInterfaces);
     }
 
-    /** Returns the networks of the interfaces that are neither tunnels nor the fabric's own. Pure. */
-    static Set<Prefix> lines(List<Attached> attached, Set<String> own) {
-        return networks(attached.stream().filter(each -> !each.tunnel()), own);
+    /** Returns the subnets of all interfaces except tunnels and the overlay interfaces. */
+    static Set<Prefix> physicalNetworks(List<AttachedAddress> attached, Set<String> overlayInterfaces) {
+        return networks(attached.stream().filter(entry -> !entry.tunnel()), overlayInterfaces);
     }
 
-    private static Set<Prefix> networks(Stream<Attached> attached, Set<String> own) {
-        return attached.filter(each -> !own.contains(each.interfaceName()))
-                .map(Attached::network)
+    private static Set<Prefix> networks(Stream<AttachedAddress> attached, Set<String> overlayInterfaces) {
+        return attached.filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
+                .map(AttachedAddress::network)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Returns the lines to log when the overlaps have changed. Pure. */
-    static List<String> news(List<Overlap> before, List<Overlap> now) {
+    /** Returns a log message for each overlap that has appeared or disappeared. */
+    static List<String> describeChanges(List<PoolOverlap> before, List<PoolOverlap> after) {
         List<String> lines = new ArrayList<>();
-        for (Overlap each : now) {
-            if (!before.contains(each)) {
-                lines.add(each.text() + ": nodes or hosts with the same address cannot both be reached");
+        for (PoolOverlap overlap : after) {
+            if (!before.contains(overlap)) {
+                lines.add(overlap.text() + ": nodes or hosts with the same address cannot both be reached");
             }
         }
-        for (Overlap each : before) {
-            if (!now.contains(each)) {
-                lines.add("no longer: " + each.text());
+        for (PoolOverlap overlap : before) {
+            if (!after.contains(overlap)) {
+                lines.add("no longer: " + overlap.text());
             }
         }
         return lines;
     }
 
     /**
-     * Whether IPv6 is switched off, for one of these interfaces or for new ones.
+     * Returns whether IPv6 is disabled by default or on any of the given interfaces.
      *
-     * @param settings the folder of the kernel's IPv6 settings, {@code /proc/sys/net/ipv6/conf}
+     * @param sysctlDirectory the kernel's IPv6 sysctl directory, {@code /proc/sys/net/ipv6/conf}
      */
-    static boolean lacksIpv6(Path settings, Set<String> names) {
-        return !Files.isDirectory(settings)
+    static boolean isIpv6Disabled(Path sysctlDirectory, Set<String> names) {
+        return !Files.isDirectory(sysctlDirectory)
                 || Stream.concat(Stream.of("default"), names.stream()).anyMatch(name -> {
                     try {
-                        return Files.readString(settings.resolve(name).resolve("disable_ipv6"))
+                        return Files.readString(sysctlDirectory.resolve(name).resolve("disable_ipv6"))
                                 .strip()
                                 .equals("1");
                     } catch (IOException e) {
-                        return false; // there is no such interface yet
+                        return false; // the interface does not exist yet
                     }
                 });
     }
 
     /**
-     * Returns the other interface by which the kernel sends packets to a node: another VPN may have taken the node's
-     * address, or all traffic. No packet is sent.
+     * Returns the non-overlay interface through which the kernel routes packets to a peer. Another VPN may have
+     * captured the peer's address or all traffic. No packet is sent.
      *
-     * @param own this node's address in the fabric
-     * @param other another node's, of the same family
-     * @return empty if they go into the fabric, or nowhere
+     * @param ownAddress this node's overlay address
+     * @param peerAddress the peer's overlay address of the same family
+     * @return empty if packets use the overlay or have no route
      */
-    static Optional<String> strays(Address own, Address other) {
+    static Optional<String> findRouteLeak(Address ownAddress, Address peerAddress) {
         try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(new InetSocketAddress(other.toInetAddress(), DISCARD));
+            socket.connect(new InetSocketAddress(peerAddress.toInetAddress(), DISCARD_PORT));
             InetAddress local = socket.getLocalAddress();
-            boolean strays = !local.isAnyLocalAddress() && !Address.of(local).equals(own);
-            return Optional.ofNullable(strays ? NetworkInterface.getByInetAddress(local) : null)
+            boolean leaks = !local.isAnyLocalAddress() && !Address.of(local).equals(ownAddress);
+            return Optional.ofNullable(leaks ? NetworkInterface.getByInetAddress(local) : null)
                     .map(NetworkInterface::getName);
         } catch (IOException | UncheckedIOException e) {
             return Optional.empty();
         }
     }
 
-    /** Returns one line for people if packets to another node leave by another interface than the fabric's. */
-    static Optional<String> strays(Netmap netmap, NodeId self) {
-        List<Address> own = netmap.member(self).map(Netmap.Member::addresses).orElse(List.of());
+    /** Returns a one-line warning if packets to another node are routed outside the overlay. */
+    static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
+        List<Address> ownAddress =
+                netmap.member(self).map(Netmap.Member::addresses).orElse(List.of());
         return netmap.agents().stream()
                 .filter(member -> !member.id().equals(self))
                 .flatMap(member -> member.addresses().stream())
-                .flatMap(other -> own.stream()
-                        .filter(address -> address.isV4() == other.isV4())
-                        .flatMap(address -> strays(address, other).stream()))
+                .flatMap(peerAddress -> ownAddress.stream()
+                        .filter(address -> address.isV4() == peerAddress.isV4())
+                        .flatMap(address -> findRouteLeak(address, peerAddress).stream()))
                 .findFirst()
                 .map(link -> "packets to other nodes leave by " + link
                         + " and not by the fabric: something has a rule of policy routing before the fabric's, see"
                         + " 'ip rule'");
     }
 
-    /**
-     * Whether an interface is a tunnel, such as a VPN's: it has no neighbours but the other end, or a program serves
-     * it, as with those of layer 2.
-     */
+    /** Returns whether an interface is a tunnel: either point-to-point, or a TUN/TAP device as used by layer 2 VPNs. */
     static boolean isTunnel(NetworkInterface link) throws SocketException {
         return link.isPointToPoint() || Files.exists(Path.of("/sys/class/net", link.getName(), "tun_flags"));
     }
 
-    /** The addresses of all interfaces that are up, but for the loopback; none if the system does not tell. */
-    static List<Attached> attached() {
-        List<Attached> attached = new ArrayList<>();
+    /** Returns the addresses of all non-loopback interfaces that are up, or none if they cannot be listed. */
+    static List<AttachedAddress> attached() {
+        List<AttachedAddress> attached = new ArrayList<>();
         try {
             for (NetworkInterface link : Collections.list(NetworkInterface.getNetworkInterfaces())) {
                 if (link.isLoopback() || !link.isUp()) {
                     continue;
                 }
-                for (InterfaceAddress each : link.getInterfaceAddresses()) {
-                    Address address = Address.of(each.getAddress());
-                    int told = each.getNetworkPrefixLength();
-                    boolean known = told > 0 && told <= address.bits();
-                    attached.add(new Attached(link.getName(), address, known ? told : address.bits(), isTunnel(link)));
+                for (InterfaceAddress entry : link.getInterfaceAddresses()) {
+                    Address address = Address.of(entry.getAddress());
+                    int prefixLength = entry.getNetworkPrefixLength();
+                    boolean valid = prefixLength > 0 && prefixLength <= address.bits();
+                    attached.add(new AttachedAddress(
+                            link.getName(), address, valid ? prefixLength : address.bits(), isTunnel(link)));
                 }
             }
         } catch (SocketException e) {

@@ -22,122 +22,122 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the names of all nodes into this host's file of names, {@code /etc/hosts} (hosts(5)): every program finds them
- * there, also while no manager and no agent runs. They are put at its end, so the host's own lines win, and all else in
- * it stays as it is. Level-triggered. Used by one thread.
+ * Maintains a block of node names in {@code /etc/hosts} (hosts(5)), so that they resolve even when no manager or agent
+ * is running. The block is appended, so the host's own entries take precedence, and the rest of the file is preserved.
+ * Level-triggered; not thread-safe.
  */
 final class HostsFile {
     private static final Logger LOGGER = System.getLogger(HostsFile.class.getName());
-    static final Path USUAL = Path.of("/etc/hosts");
+    static final Path DEFAULT_PATH = Path.of("/etc/hosts");
 
     private static final Path NAMESPACES = Path.of("/run/netns");
     private static final String INODE = "unix:ino";
 
-    /** The size above which the file is not changed; 100,000 nodes need some 10 MB. */
+    /** Files larger than this are not modified. 100,000 nodes need about 10 MB. */
     private static final long MAX_BYTES = 64 << 20;
 
     private final Path file;
-    private final String begin;
-    private final String end;
+    private final String beginMarker;
+    private final String endMarker;
     private final boolean shared;
-    private @Nullable Netmap kept;
-    private final IdentityHashMap<Member, String> written = new IdentityHashMap<>();
-    private boolean begun;
+    private @Nullable Netmap lastNetmap;
+    private final IdentityHashMap<Member, String> lineCache = new IdentityHashMap<>();
+    private boolean initialized;
     private String block = "";
-    private @Nullable Seen seen;
-    private String said = "";
+    private @Nullable FileStamp lastStamp;
+    private String lastError = "";
 
-    /** The time of the last change and the size of the file, as last seen. */
-    private record Seen(FileTime changed, long size) {}
+    /** The modification time and size of the file. */
+    private record FileStamp(FileTime modified, long size) {}
 
-    /** @param shared whether it is another machine's file too */
+    /** @param shared whether the file is shared with another network namespace */
     HostsFile(Path file, String interfaceName, boolean shared) {
         this.file = file;
         this.shared = shared;
-        begin = "# The names of the fabric (" + interfaceName + "); its agent changes these lines.\n";
-        end = "# End of the names of the fabric (" + interfaceName + ").\n";
+        beginMarker = "# The names of the fabric (" + interfaceName + "); its agent changes these lines.\n";
+        endMarker = "# End of the names of the fabric (" + interfaceName + ").\n";
     }
 
     /**
-     * Whether this machine's file is another one's too. A network namespace that was made by {@code ip netns} is a
-     * machine of its own, and has the file of the host unless somebody gave it another one, which then is a mount.
+     * Returns whether the hosts file is shared with another network namespace. A namespace created by {@code ip netns}
+     * uses the host's file unless a separate one is mounted over it.
      */
     static boolean isShared() {
-        try (Stream<Path> named = Files.isDirectory(NAMESPACES) ? Files.list(NAMESPACES) : Stream.empty()) {
-            Object own = Files.getAttribute(Path.of("/proc/self/ns/net"), INODE);
-            for (Path each : named.toList()) {
-                if (own.equals(Files.getAttribute(each, INODE))) {
-                    return !Files.readString(Path.of("/proc/self/mountinfo")).contains(" " + USUAL + " ");
+        try (Stream<Path> namespaces = Files.isDirectory(NAMESPACES) ? Files.list(NAMESPACES) : Stream.empty()) {
+            Object ownInode = Files.getAttribute(Path.of("/proc/self/ns/net"), INODE);
+            for (Path namespace : namespaces.toList()) {
+                if (ownInode.equals(Files.getAttribute(namespace, INODE))) {
+                    return !Files.readString(Path.of("/proc/self/mountinfo")).contains(" " + DEFAULT_PATH + " ");
                 }
             }
             return false;
         } catch (IOException | UnsupportedOperationException e) {
             LOGGER.log(
                     Level.WARNING,
-                    "whose file " + USUAL + " is cannot be told, so it gets no names: " + e.getMessage());
+                    "whose file " + DEFAULT_PATH + " is cannot be told, so it gets no names: " + e.getMessage());
             return true;
         }
     }
 
-    /** @param netmap the netmap whose nodes have names here; null to remove all names */
+    /** @param netmap the source of the names, or null to remove all names */
     @SuppressWarnings("ReferenceEquality")
-    void keep(@Nullable Netmap netmap) {
+    void update(@Nullable Netmap netmap) {
         if (shared) {
             return;
         }
-        if (netmap != kept || !begun) {
-            begun = true;
-            String before = block;
+        if (netmap != lastNetmap || !initialized) {
+            initialized = true;
+            String previousBlock = block;
             if (netmap == null
-                    || kept == null
-                    || !netmap.dnsOrDefault().equals(kept.dnsOrDefault())
-                    || written.size() > 2 * netmap.members().size()) {
-                written.clear();
+                    || lastNetmap == null
+                    || !netmap.dnsOrDefault().equals(lastNetmap.dnsOrDefault())
+                    || lineCache.size() > 2 * netmap.members().size()) {
+                lineCache.clear();
             }
-            block = netmap == null ? "" : begin + lines(netmap, written) + end;
-            kept = netmap;
-            // Most changes of a configuration are about keys.
-            seen = block.equals(before) && !block.isEmpty() ? seen : null;
+            block = netmap == null ? "" : beginMarker + lines(netmap, lineCache) + endMarker;
+            lastNetmap = netmap;
+            // Most netmap changes affect only keys and leave the block unchanged.
+            lastStamp = block.equals(previousBlock) && !block.isEmpty() ? lastStamp : null;
         }
         try {
-            if (!Objects.equals(seen, look())) {
+            if (!Objects.equals(lastStamp, stamp())) {
                 write();
-                seen = look();
+                lastStamp = stamp();
             }
-            said = "";
+            lastError = "";
         } catch (IOException e) {
-            String problem = "the names of nodes cannot be put into " + file + ": " + e.getMessage();
-            if (!problem.equals(said)) {
-                LOGGER.log(Level.WARNING, problem);
+            String message = "the names of nodes cannot be put into " + file + ": " + e.getMessage();
+            if (!message.equals(lastError)) {
+                LOGGER.log(Level.WARNING, message);
             }
-            said = problem;
+            lastError = message;
         }
     }
 
-    private Seen look() throws IOException {
-        return new Seen(Files.getLastModifiedTime(file), Files.size(file));
+    private FileStamp stamp() throws IOException {
+        return new FileStamp(Files.getLastModifiedTime(file), Files.size(file));
     }
 
     /**
-     * Writes the block into the file itself: a container's file cannot be replaced by another one. The text before the
-     * block is not touched.
+     * Writes the block in place, because a container's hosts file cannot be replaced. The text before the block is not
+     * rewritten.
      */
     private void write() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
             throw new IOException("it is larger than " + (MAX_BYTES >> 20) + " MiB");
         }
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        int from = text.indexOf(begin);
-        int closed = from < 0 ? -1 : text.indexOf(end, from);
-        String rest = closed < 0 ? "" : text.substring(closed + end.length());
-        String before = from < 0 ? text : text.substring(0, from);
-        String tail = (before.isEmpty() || before.endsWith("\n") || block.isEmpty() ? "" : "\n") + block + rest;
-        if (text.equals(before + tail)) {
+        int blockStart = text.indexOf(beginMarker);
+        int blockEnd = blockStart < 0 ? -1 : text.indexOf(endMarker, blockStart);
+        String suffix = blockEnd < 0 ? "" : text.substring(blockEnd + endMarker.length());
+        String prefix = blockStart < 0 ? text : text.substring(0, blockStart);
+        String tail = (prefix.isEmpty() || prefix.endsWith("\n") || block.isEmpty() ? "" : "\n") + block + suffix;
+        if (text.equals(prefix + tail)) {
             return;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.wrap(tail.getBytes(StandardCharsets.ISO_8859_1));
-            channel.position(before.length());
+            channel.position(prefix.length());
             while (bytes.hasRemaining()) {
                 int unused = channel.write(bytes);
             }
@@ -145,40 +145,42 @@ final class HostsFile {
         }
     }
 
-    /**
-     * Returns one line for each address. The name with the domain comes first, since that is what a reverse lookup
-     * gives.
-     */
+    /** Returns one hosts line per address. The fully qualified name comes first, because reverse lookups return it. */
     static String lines(Netmap netmap) {
         return lines(netmap, new IdentityHashMap<>());
     }
 
-    /** @param known the lines of members in this domain; a delta leaves those that it does not name the same objects */
-    private static String lines(Netmap netmap, IdentityHashMap<Member, String> known) {
+    /**
+     * @param cache cached lines by member, for the current domain; members that a delta did not touch are the same
+     *     instances
+     */
+    private static String lines(Netmap netmap, IdentityHashMap<Member, String> cache) {
         DnsSettings dns = netmap.dnsOrDefault();
         StringBuilder lines = new StringBuilder(128 * netmap.members().size());
         for (Member member : netmap.members()) {
-            lines.append(known.computeIfAbsent(member, each -> {
-                StringBuilder own = new StringBuilder();
-                each.addresses()
-                        .forEach(address -> line(own, address, each.name().text(), dns));
-                return own.toString();
+            lines.append(cache.computeIfAbsent(member, node -> {
+                StringBuilder value = new StringBuilder();
+                node.addresses()
+                        .forEach(address ->
+                                appendLine(value, address, node.name().text(), dns));
+                return value.toString();
             }));
         }
         for (DnsRecord record : dns.records()) {
-            Address own = record.address();
-            List<Address> addresses = own != null
-                    ? List.of(own)
+            Address value = record.address();
+            List<Address> addresses = value != null
+                    ? List.of(value)
                     : netmap.members().stream()
                             .filter(member -> member.name().text().equals(record.target()))
                             .flatMap(member -> member.addresses().stream())
                             .toList();
-            addresses.forEach(address -> line(lines, address, record.name().text(), dns));
+            addresses.forEach(
+                    address -> appendLine(lines, address, record.name().text(), dns));
         }
         return lines.toString();
     }
 
-    private static void line(StringBuilder lines, Address address, String name, DnsSettings dns) {
+    private static void appendLine(StringBuilder lines, Address address, String name, DnsSettings dns) {
         lines.append(address)
                 .append(' ')
                 .append(name)

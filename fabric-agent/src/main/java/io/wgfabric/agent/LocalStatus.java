@@ -40,12 +40,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a node on this machine, whether its agent runs or not. It comes from the node's folder and interfaces,
- * without asking anybody.
+ * The status of the local node, read from its data directory and interfaces. It requires neither a manager nor a
+ * running agent.
  *
- * @param revision the revision of the configuration that it has
- * @param exit the node through which this machine reaches the internet; null for its own route
- * @param warnings what is wrong on this machine, one line each
+ * @param revision the revision of the stored netmap
+ * @param exit the exit node in use, or null if the host uses its own default route
+ * @param warnings one line for each problem found on this host
  */
 public record LocalStatus(
         ClusterId cluster,
@@ -57,35 +57,34 @@ public record LocalStatus(
         String interfaceName,
         String backend,
         boolean up,
-        List<Peer> peers,
-        @Nullable Exit exit,
+        List<PeerStatus> peers,
+        @Nullable ExitNodeStatus exit,
         List<String> warnings) {
-    private static final int ECHOES_AT_ONCE = 32;
-    private static final double NANOS_OF_A_MILLISECOND = 1_000_000.0;
+    private static final int PING_CONCURRENCY = 32;
+    private static final double NANOS_PER_MILLI = 1_000_000.0;
 
-    /** The limit for all echo requests together, however many nodes do not answer. */
-    private static final Duration ECHOES_IN_ALL = Duration.ofSeconds(5);
-
-    /**
-     * The exit node that this machine was told to use.
-     *
-     * @param name null if no node of this id is known any more
-     * @param carries what is sent to it now; nothing while it is not reached directly, or not approved
-     */
-    public record Exit(NodeId node, @Nullable NodeName name, List<Prefix> carries) {}
+    /** The overall timeout for all pings, however many nodes fail to reply. */
+    private static final Duration TOTAL_PING_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * Another node as the interfaces know it.
+     * The status of the selected exit node.
      *
-     * @param plane the plane with its newest session
-     * @param via the node that forwards between the two; null if they are direct
-     * @param endpoint the endpoint of the session between the two, also while it carries nothing; null before the first
-     *     handshake of a pair that the other end initiates
-     * @param lastHandshake null if there was none
-     * @param roundTripMillis the round trip of an echo request over the path; null if none was sent or it was not
-     *     answered in 2 s
+     * @param name null if the node is no longer in the netmap
+     * @param carries the default routes currently sent to it; empty while it has no direct path or is not approved
      */
-    public record Peer(
+    public record ExitNodeStatus(NodeId node, @Nullable NodeName name, List<Prefix> carries) {}
+
+    /**
+     * The status of a peer as reported by the WireGuard interfaces.
+     *
+     * @param plane the interface slot with the most recent session
+     * @param via the relay, or null if the path is direct
+     * @param endpoint the endpoint of the direct session, even if it carries no traffic; null before the first
+     *     handshake if the peer is the initiator
+     * @param lastHandshake null if there has been none
+     * @param roundTripMillis the ping round-trip time, or null if no ping was sent or there was no reply within 2 s
+     */
+    public record PeerStatus(
             NodeId node,
             NodeName name,
             Role role,
@@ -97,16 +96,16 @@ public record LocalStatus(
             long receivedBytes,
             long sentBytes,
             @Nullable Double roundTripMillis) {
-        Peer withRoundTrip(@Nullable Double millis) {
-            return new Peer(
+        PeerStatus withRoundTrip(@Nullable Double millis) {
+            return new PeerStatus(
                     node, name, role, addresses, plane, via, endpoint, lastHandshake, receivedBytes, sentBytes, millis);
         }
     }
 
     /**
-     * Reads the state of a node.
+     * Reads the status of the local node.
      *
-     * @throws IOException if no node has joined from the folder, or it cannot be read
+     * @throws IOException if the data directory is unreadable or has no joined node
      * @throws TunnelException if the interfaces cannot be read
      */
     public static LocalStatus read(NodeStore store) throws IOException {
@@ -133,28 +132,34 @@ public record LocalStatus(
                         .map(member -> peer(member, netmap, actual))
                         .toList(),
                 exit(store, netmap, actual),
-                wrong(store, netmap, identity, interfaceName));
+                collectWarnings(store, netmap, identity, interfaceName));
     }
 
-    private static List<String> wrong(NodeStore store, Netmap netmap, NodeStore.Identity identity, String interfaceName)
+    private static List<String> collectWarnings(
+            NodeStore store, Netmap netmap, NodeStore.Identity identity, String interfaceName) throws IOException {
+        List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, HostNetworks.attached()));
+        store.hostSettings()
+                .quarantineReason()
+                .ifPresent(reason -> messages.add("this node has no tunnels: " + reason));
+        findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
+        firewallConflicts(netmap, identity).stream()
+                .filter(conflict -> conflict.way() == Obstacles.Way.THROUGH)
+                .forEach(conflict -> messages.add(conflict.text()));
+        return List.copyOf(messages);
+    }
+
+    private static @Nullable ExitNodeStatus exit(NodeStore store, Netmap netmap, ActualNetwork actual)
             throws IOException {
-        List<String> wrong = new ArrayList<>(warnings(netmap, interfaceName, HostNetworks.attached()));
-        store.host().outside().ifPresent(why -> wrong.add("this node has no tunnels: " + why));
-        strays(netmap, identity.node()).ifPresent(wrong::add);
-        obstacles(netmap, identity).stream()
-                .filter(obstacle -> obstacle.way() == Obstacles.Way.THROUGH)
-                .forEach(obstacle -> wrong.add(obstacle.text()));
-        return List.copyOf(wrong);
-    }
-
-    private static @Nullable Exit exit(NodeStore store, Netmap netmap, ActualNetwork actual) throws IOException {
-        NodeId node = store.host().exit().map(HostMemory.Exit::node).orElse(null);
+        NodeId node = store.hostSettings()
+                .exitNode()
+                .map(HostSettingsStore.ExitNodeSetting::node)
+                .orElse(null);
         if (node == null) {
             return null;
         }
         Member member = netmap.member(node).orElse(null);
         ActualPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
-        return new Exit(
+        return new ExitNodeStatus(
                 node,
                 member == null ? null : member.name(),
                 entry == null
@@ -164,41 +169,40 @@ public record LocalStatus(
                                 .toList());
     }
 
-    /**
-     * Returns one line that says what is wrong if packets to other nodes do not go into the fabric; empty if they do.
-     */
-    public static Optional<String> strays(Netmap netmap, NodeId self) {
-        return HostNetworks.strays(netmap, self);
+    /** Returns a one-line warning if packets to other nodes bypass the overlay. */
+    public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
+        return HostNetworks.findRouteLeak(netmap, self);
     }
 
     /**
-     * Finds the places in this machine's firewalls that drop packets of other nodes: packets to it, or through it if it
-     * forwards for them.
+     * Finds the firewall rules on this host that drop inbound overlay traffic, or forwarded traffic if this node
+     * forwards.
      */
-    public static List<Obstacles.Obstacle> obstacles(Netmap netmap, NodeStore.Identity identity) {
+    public static List<Obstacles.Obstacle> firewallConflicts(Netmap netmap, NodeStore.Identity identity) {
         String name = identity.interfaceName();
         boolean forwards = netmap.member(identity.node())
-                .filter(member -> !DesiredNetworks.forwarding(netmap, member).isNone())
+                .filter(member ->
+                        !DesiredNetworkFactory.forwarding(netmap, member).isNone())
                 .isPresent();
         boolean gateway =
                 netmap.member(identity.node()).filter(Member::isGateway).isPresent();
         return name == null
                 ? List.of()
                 : Obstacles.find(gateway ? Tunnels.allInterfaces(name) : Tunnels.interfaceNames(name)).stream()
-                        .filter(obstacle -> forwards || obstacle.way() == Obstacles.Way.IN)
+                        .filter(conflict -> forwards || conflict.way() == Obstacles.Way.IN)
                         .toList();
     }
 
-    static List<String> warnings(Netmap netmap, String interfaceName, List<HostNetworks.Attached> attached) {
-        return HostNetworks.overlaps(netmap.pools(), attached, Tunnels.allInterfaces(interfaceName)).stream()
-                .map(HostNetworks.Overlap::text)
+    static List<String> warnings(Netmap netmap, String interfaceName, List<HostNetworks.AttachedAddress> addresses) {
+        return HostNetworks.overlaps(netmap.pools(), addresses, Tunnels.allInterfaces(interfaceName)).stream()
+                .map(HostNetworks.PoolOverlap::text)
                 .toList();
     }
 
     /**
-     * The configuration that a node has stored.
+     * Returns the node's stored netmap.
      *
-     * @throws IOException if there is none, or it cannot be verified; the message says what to do
+     * @throws IOException if it is missing or cannot be verified
      */
     public static Netmap netmap(NodeStore store, NodeStore.Identity identity) throws IOException {
         SignedNetmap stored = store.netmap()
@@ -206,7 +210,7 @@ public record LocalStatus(
                         "this node has no configuration yet: it waits for approval (fabric node approve), or has to be"
                                 + " run with 'fabric peer run'"));
         try {
-            return new NetmapVerifier(identity.cluster(), store::believed, InstantSource.system())
+            return new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system())
                     .restore(stored)
                     .verified()
                     .netmap();
@@ -216,19 +220,19 @@ public record LocalStatus(
     }
 
     /**
-     * Returns this status with the round trips to all nodes that have a session or are relayed; takes up to some
+     * Returns a copy with round-trip times for all peers that have a session or are relayed. May block for several
      * seconds.
      */
     public LocalStatus withRoundTrips() {
         Instant now = Instant.now();
-        ExecutorService threads = Executors.newFixedThreadPool(ECHOES_AT_ONCE);
+        ExecutorService executor = Executors.newFixedThreadPool(PING_CONCURRENCY);
         try {
-            List<Future<Peer>> asked = peers.stream()
-                    .map(peer -> threads.submit(() -> asked(peer, now)))
+            List<Future<PeerStatus>> futures = peers.stream()
+                    .map(peer -> executor.submit(() -> ping(peer, now)))
                     .toList();
-            List<Peer> answered = new ArrayList<>();
-            for (int i = 0; i < asked.size(); i++) {
-                answered.add(answer(asked.get(i), peers.get(i), now));
+            List<PeerStatus> results = new ArrayList<>();
+            for (int i = 0; i < futures.size(); i++) {
+                results.add(awaitResult(futures.get(i), peers.get(i), now));
             }
             return new LocalStatus(
                     cluster,
@@ -240,28 +244,30 @@ public record LocalStatus(
                     interfaceName,
                     backend,
                     up,
-                    answered,
+                    results,
                     exit,
                     warnings);
         } finally {
-            threads.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
-    private static Peer answer(Future<Peer> asked, Peer otherwise, Instant start) {
-        Duration left = Duration.between(Instant.now(), start.plus(ECHOES_IN_ALL));
+    private static PeerStatus awaitResult(Future<PeerStatus> future, PeerStatus fallback, Instant start) {
+        Duration remaining = Duration.between(Instant.now(), start.plus(TOTAL_PING_TIMEOUT));
         try {
-            return asked.get(Math.max(1, left.toMillis()), TimeUnit.MILLISECONDS);
+            return future.get(Math.max(1, remaining.toMillis()), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return otherwise;
+            return fallback;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return otherwise;
+            return fallback;
         }
     }
 
-    /** Measures the round trip to a node. One without a session is not asked, since that would begin a handshake. */
-    private static Peer asked(Peer peer, Instant now) {
+    /**
+     * Measures the round-trip time to a peer. Skips a peer without a session, because a ping would trigger a handshake.
+     */
+    private static PeerStatus ping(PeerStatus peer, Instant now) {
         Instant handshake = peer.lastHandshake();
         boolean live =
                 handshake != null && handshake.plus(ActualPeer.SESSION_LIFETIME).isAfter(now);
@@ -269,62 +275,62 @@ public record LocalStatus(
             return peer;
         }
         try {
-            Duration took = Echoes.roundTrip(peer.addresses().get(0).toInetAddress());
-            return peer.withRoundTrip(took.toNanos() / NANOS_OF_A_MILLISECOND);
+            Duration roundTrip = Echoes.roundTrip(peer.addresses().get(0).toInetAddress());
+            return peer.withRoundTrip(roundTrip.toNanos() / NANOS_PER_MILLI);
         } catch (IOException e) {
             return peer;
         }
     }
 
-    private static Peer peer(Member member, Netmap netmap, ActualNetwork actual) {
+    private static PeerStatus peer(Member member, Netmap netmap, ActualNetwork actual) {
         ActualPeer main = find(actual.main(), member, InterfaceSlot.MAIN);
         ActualPeer spare = find(actual.spare(), member, InterfaceSlot.SPARE);
         boolean onSpare = member.addresses().stream()
                 .anyMatch(address ->
                         actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
-        ActualPeer shown = onSpare ? spare : main;
-        InterfaceSlot plane = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
-        return new Peer(
+        ActualPeer active = onSpare ? spare : main;
+        InterfaceSlot slot = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
+        return new PeerStatus(
                 member.id(),
                 member.name(),
                 member.role(),
                 member.addresses(),
-                plane,
-                via(member, netmap, onSpare ? actual.spare() : actual.main(), plane),
-                shown == null ? null : shown.endpoint(),
-                shown == null ? null : shown.lastHandshake(),
+                slot,
+                via(member, netmap, onSpare ? actual.spare() : actual.main(), slot),
+                active == null ? null : active.endpoint(),
+                active == null ? null : active.lastHandshake(),
                 bytes(main, spare, true),
                 bytes(main, spare, false),
                 null);
     }
 
     /**
-     * Returns the node through which another one is reached; null if it is reached directly. Its entry has the longest
-     * prefix with the address, as WireGuard itself chooses.
+     * Returns the relay through which a node is reached, or null if the path is direct. Uses longest-prefix matching on
+     * the allowed IPs, as WireGuard does.
      */
-    private static @Nullable NodeName via(Member member, Netmap netmap, ActualPlane plane, InterfaceSlot which) {
+    private static @Nullable NodeName via(Member member, Netmap netmap, ActualPlane state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;
         }
         Address address = member.addresses().get(0);
-        Member carrier = member;
-        int longest = -1;
-        for (Member each : netmap.members()) {
-            ActualPeer entry = find(plane, each, which);
+        Member nextHop = member;
+        int longestPrefix = -1;
+        for (Member candidate : netmap.members()) {
+            ActualPeer entry = find(state, candidate, slot);
             for (Prefix prefix : entry == null ? Set.<Prefix>of() : entry.allowedIps()) {
-                if (prefix.length() > Math.max(0, longest)
+                if (prefix.length() > Math.max(0, longestPrefix)
                         && prefix.isV4() == address.isV4()
                         && prefix.contains(address)) {
-                    longest = prefix.length();
-                    carrier = each;
+                    longestPrefix = prefix.length();
+                    nextHop = candidate;
                 }
             }
         }
-        return carrier.id().equals(member.id()) ? null : carrier.name();
+        return nextHop.id().equals(member.id()) ? null : nextHop.name();
     }
 
-    private static @Nullable ActualPeer find(ActualPlane plane, Member member, InterfaceSlot which) {
-        return plane.peers().get(member.keys().key(which));
+    private static @Nullable ActualPeer find(ActualPlane state, Member member, InterfaceSlot slot) {
+        return state.peers().get(member.keys().key(slot));
     }
 
     private static long bytes(@Nullable ActualPeer main, @Nullable ActualPeer spare, boolean received) {

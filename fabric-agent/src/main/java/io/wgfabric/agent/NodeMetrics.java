@@ -7,87 +7,95 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics of a node in the text format of Prometheus. Times are given as such and not as ages, so that they are
- * right however old the text is. A value that does not exist is left out.
+ * A snapshot of the node's metrics that renders in the Prometheus text format. Times are exported as timestamps rather
+ * than ages, so they stay correct as the text gets older. Absent values are omitted.
  *
- * @param backend what the tunnel is made with
- * @param vitals {@link Vitals#NONE} while the node has no tunnels
- * @param carried the bytes that its pairs carried since the agent started
- * @param configured when it got its newest configuration
- * @param heard when a manager last heard this node
- * @param refused how many configurations were refused
- * @param rotations how often its main key was changed
- * @param streams how many watch streams were opened
+ * @param backend the WireGuard implementation
+ * @param stats {@link PeerStats#NONE} while the node has no tunnels
+ * @param traffic the bytes exchanged with peers since the agent started
+ * @param netmapReceivedAt when the latest netmap was received
+ * @param lastContact the time of the last contact with a manager
+ * @param rejectedNetmaps the number of rejected netmaps
+ * @param rotations the number of main key changes
+ * @param streams the number of watch streams opened
  */
 record NodeMetrics(
         String version,
         String backend,
         boolean quarantined,
-        Vitals vitals,
-        ByteCounts.Sum carried,
+        PeerStats stats,
+        TrafficCounter.ByteTotals traffic,
         StateVersion applied,
-        @Nullable Instant configured,
-        @Nullable Instant heard,
-        Instant certificateExpires,
-        long refused,
+        @Nullable Instant netmapReceivedAt,
+        @Nullable Instant lastContact,
+        Instant certificateExpiry,
+        long rejectedNetmaps,
         long rotations,
         long streams,
         Instant now) {
     private static final String GAUGE = "gauge";
     private static final String COUNTER = "counter";
 
-    /** Returns lines that end with a line feed. Their number does not depend on the size of the mesh. */
+    /** Returns the metrics as newline-terminated lines. The number of lines is independent of the mesh size. */
     String text() {
         StringBuilder out = new StringBuilder();
-        head(out, "info", GAUGE, "Versions of the agent and of its WireGuard");
-        out.append("fabric_agent_info{version=\"").append(escaped(version));
-        out.append("\",backend=\"").append(escaped(backend)).append("\"} 1\n");
-        one(out, "quarantined", GAUGE, "1 while this node is shut out and has no tunnels", quarantined ? 1 : 0);
-        pairs(out);
-        one(
+        appendHeader(out, "info", GAUGE, "Versions of the agent and of its WireGuard");
+        out.append("fabric_agent_info{version=\"").append(escape(version));
+        out.append("\",backend=\"").append(escape(backend)).append("\"} 1\n");
+        appendMetric(
+                out, "quarantined", GAUGE, "1 while this node is shut out and has no tunnels", quarantined ? 1 : 0);
+        appendPeerMetrics(out);
+        appendMetric(
                 out,
                 "received_bytes_total",
                 COUNTER,
                 "Bytes that came over WireGuard from other nodes",
-                carried.received());
-        one(out, "sent_bytes_total", COUNTER, "Bytes that went over WireGuard to other nodes", carried.sent());
-        one(out, "configuration_epoch", GAUGE, "The epoch of the configuration in use", applied.epoch());
-        one(
+                traffic.received());
+        appendMetric(out, "sent_bytes_total", COUNTER, "Bytes that went over WireGuard to other nodes", traffic.sent());
+        appendMetric(out, "configuration_epoch", GAUGE, "The epoch of the configuration in use", applied.epoch());
+        appendMetric(
                 out,
                 "configuration_revision",
                 GAUGE,
                 "The revision of the configuration in use",
                 applied.revision().number());
-        moment(out, "configuration", "When the newest configuration came", configured);
-        one(out, "configuration_refusals_total", COUNTER, "Configurations that were not believed", refused);
-        moment(out, "heard", "When a manager last heard this node", heard);
-        one(out, "streams_total", COUNTER, "Watch streams that were opened; all but the first are reconnects", streams);
-        one(out, "rotations_total", COUNTER, "Changes of the node's WireGuard keys", rotations);
-        moment(out, "certificate_expiry", "When the node's certificate expires", certificateExpires);
+        appendTimestamp(out, "configuration", "When the newest configuration came", netmapReceivedAt);
+        appendMetric(
+                out, "configuration_refusals_total", COUNTER, "Configurations that were not believed", rejectedNetmaps);
+        appendTimestamp(out, "heard", "When a manager last heard this node", lastContact);
+        appendMetric(
+                out,
+                "streams_total",
+                COUNTER,
+                "Watch streams that were opened; all but the first are reconnects",
+                streams);
+        appendMetric(out, "rotations_total", COUNTER, "Changes of the node's WireGuard keys", rotations);
+        appendTimestamp(out, "certificate_expiry", "When the node's certificate expires", certificateExpiry);
         return out.toString();
     }
 
-    private void pairs(StringBuilder out) {
+    private void appendPeerMetrics(StringBuilder out) {
         long relayed =
-                vitals.pairs().stream().filter(pair -> pair.via() != null).count();
-        long direct = vitals.pairs().stream()
+                stats.reports().stream().filter(pair -> pair.via() != null).count();
+        long direct = stats.reports().stream()
                 .filter(pair -> pair.handshakeSeconds() != null)
                 .count();
-        head(out, "pairs", GAUGE, "Pairs with other nodes by their path; none has not shaken hands yet");
-        labelled(out, "direct", direct);
-        labelled(out, "relayed", relayed);
-        labelled(out, "none", vitals.pairs().size() - direct - relayed);
-        one(out, "sessions", GAUGE, "Pairs that shook hands within the last three minutes", vitals.livePeers());
-        Instant oldest = vitals.pairs().stream()
+        appendHeader(out, "pairs", GAUGE, "Pairs with other nodes by their path; none has not shaken hands yet");
+        appendPeerCount(out, "direct", direct);
+        appendPeerCount(out, "relayed", relayed);
+        appendPeerCount(out, "none", stats.reports().size() - direct - relayed);
+        appendMetric(out, "sessions", GAUGE, "Pairs that shook hands within the last three minutes", stats.livePeers());
+        Instant oldest = stats.reports().stream()
                 .map(PairReport::handshakeSeconds)
                 .filter(Objects::nonNull)
                 .max(Long::compare)
                 .map(now::minusSeconds)
                 .orElse(null);
-        moment(out, "oldest_handshake", "The last handshake of the direct pair that had none for the longest", oldest);
+        appendTimestamp(
+                out, "oldest_handshake", "The last handshake of the direct pair that had none for the longest", oldest);
     }
 
-    private static void labelled(StringBuilder out, String path, long count) {
+    private static void appendPeerCount(StringBuilder out, String path, long count) {
         out.append("fabric_agent_pairs{path=\"")
                 .append(path)
                 .append("\"} ")
@@ -95,23 +103,23 @@ record NodeMetrics(
                 .append('\n');
     }
 
-    private static void moment(StringBuilder out, String name, String help, @Nullable Instant at) {
-        if (at != null) {
-            one(out, name + "_timestamp_seconds", GAUGE, help, at.getEpochSecond());
+    private static void appendTimestamp(StringBuilder out, String name, String help, @Nullable Instant time) {
+        if (time != null) {
+            appendMetric(out, name + "_timestamp_seconds", GAUGE, help, time.getEpochSecond());
         }
     }
 
-    private static void one(StringBuilder out, String name, String type, String help, long value) {
-        head(out, name, type, help);
+    private static void appendMetric(StringBuilder out, String name, String type, String help, long value) {
+        appendHeader(out, name, type, help);
         out.append("fabric_agent_").append(name).append(' ').append(value).append('\n');
     }
 
-    private static void head(StringBuilder out, String name, String type, String help) {
+    private static void appendHeader(StringBuilder out, String name, String type, String help) {
         out.append("# HELP fabric_agent_").append(name).append(' ').append(help).append('\n');
         out.append("# TYPE fabric_agent_").append(name).append(' ').append(type).append('\n');
     }
 
-    private static String escaped(String value) {
+    private static String escape(String value) {
         return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }
 }

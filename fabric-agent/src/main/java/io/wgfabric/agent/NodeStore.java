@@ -45,34 +45,34 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Stores what a node knows of itself, in a folder that only its owner reads. {@code node.json} is written last when a
- * node joins: while it is missing, the node has not joined.
+ * Stores a node's identity, keys and netmap in a data directory that only its owner can read. {@code node.json} is
+ * written last during a join, so its presence marks the node as joined.
  *
- * <p>Not thread-safe, except for the methods for the configuration, {@link #believe} and all methods that read: those
- * may be called beside the rest.
+ * <p>Not thread-safe, except that the netmap methods, {@link #saveTrustBundle} and all read methods may be called
+ * concurrently with the others.
  */
 public final class NodeStore {
-    /** The name of the socket in a data folder at which the node that runs takes commands. */
+    /** The name of the socket in the data directory on which a running node accepts commands. */
     public static final String COMMAND_SOCKET = "command.sock";
 
     private static final Logger LOGGER = System.getLogger(NodeStore.class.getName());
-    private static final String IDENTITY = "node.json";
-    private static final String JOINING = "joining.json";
-    private static final String WIREGUARD = "wireguard.json";
-    private static final String PRESHARED = "preshared.json";
-    private static final String NETMAP = "netmap.jws";
-    private static final String SEEN = "seen.json";
-    private static final String TLS_KEY = "tls.key";
-    private static final String TLS_PUBLIC = "tls.pub";
-    private static final String TLS_CERTIFICATE = "tls.crt";
-    private static final String AUTHORITIES = "authorities.json";
+    private static final String IDENTITY_FILE = "node.json";
+    private static final String PENDING_JOIN_FILE = "joining.json";
+    private static final String WIREGUARD_KEYS_FILE = "wireguard.json";
+    private static final String PSK_FILE = "preshared.json";
+    private static final String NETMAP_FILE = "netmap.jws";
+    private static final String LATEST_VERSION_FILE = "seen.json";
+    private static final String TLS_KEY_FILE = "tls.key";
+    private static final String TLS_PUBLIC_KEY_FILE = "tls.pub";
+    private static final String TLS_CERTIFICATE_FILE = "tls.crt";
+    private static final String TRUST_BUNDLE_FILE = "authorities.json";
 
     /**
-     * The identity of this node, and the settings that it got when it joined.
+     * The node's identity and the settings with which it joined.
      *
-     * @param interfaceName the interface of the main plane; null for a manager that takes no part in the mesh
-     * @param managers {@code HOST:PORT} as known at the join; the netmap has newer ones
-     * @param advertise where others reach this node, as told by the operator; null to find out
+     * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
+     * @param managers {@code HOST:PORT} of the managers at join time; the netmap has the current ones
+     * @param advertise the configured address at which other nodes reach this node, or null to detect it
      */
     public record Identity(
             ClusterId cluster,
@@ -85,7 +85,7 @@ public final class NodeStore {
             int sparePort,
             @Nullable String advertise) {}
 
-    /** The private keys in Base64; the file is the node's own key file. */
+    /** The contents of the node's key file: its WireGuard private keys in Base64. */
     private record StoredKeys(
             String main,
             String spare,
@@ -97,232 +97,234 @@ public final class NodeStore {
         }
     }
 
-    /** @param key the key in Base64 */
-    private record StoredPairKey(PeerPair pair, String key) {
+    /** @param key the PSK in Base64 */
+    private record StoredPresharedKey(PeerPair pair, String key) {
         @Override
         public String toString() {
             return "StoredPairKey[" + pair + "]";
         }
     }
 
-    /** @param token SHA-256 of the token that the attempt was made with */
-    private record Joining(RequestId request, String token) {}
+    /** @param token the SHA-256 hash of the token used for the attempt */
+    private record PendingJoin(RequestId request, String token) {}
 
-    /** The least length, in bytes, with which a full configuration counts when its deltas are compared with it. */
-    private static final long MIN_BASE = 16 << 10;
+    /** The lower bound on the full netmap size that {@link #deltaRatio} divides by. */
+    private static final long MIN_BASE_BYTES = 16 << 10;
 
-    private final Path folder;
-    private Map<SignedNetmap, VerifiedNetmap> handedOver = Map.of();
-    private final Remembered<X509Certificate> certificate =
-            new Remembered<>(TLS_CERTIFICATE, file -> Certificates.decode(Bytes.of(file)));
-    private final Remembered<TrustBundle> authorities = new Remembered<>(AUTHORITIES, this::authorities);
+    private final Path directory;
+    private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
+    private final CachedFile<X509Certificate> certificate =
+            new CachedFile<>(TLS_CERTIFICATE_FILE, file -> Certificates.decode(Bytes.of(file)));
+    private final CachedFile<TrustBundle> trustBundle = new CachedFile<>(TRUST_BUNDLE_FILE, this::trustBundle);
 
-    /**
-     * The length of the full configuration in the file, and of all that is good in the file, in bytes; 0 while not
-     * known.
-     */
-    private long netmapBase;
+    /** The length in bytes of the full netmap in the file and, below, of the file's valid prefix. 0 if unknown. */
+    private long baseLength;
 
-    private long netmapEnd;
+    private long validLength;
 
-    public NodeStore(Path folder) {
-        this.folder = folder;
+    public NodeStore(Path directory) {
+        this.directory = directory;
     }
 
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     public boolean hasJoined() {
-        return Files.exists(folder.resolve(IDENTITY));
+        return Files.exists(directory.resolve(IDENTITY_FILE));
+    }
+
+    /** Returns the files whose contents are enough to impersonate this node. Some of them may not exist. */
+    public List<Path> secretFiles() {
+        return List.of(
+                directory.resolve(WIREGUARD_KEYS_FILE), directory.resolve(PSK_FILE), directory.resolve(TLS_KEY_FILE));
+    }
+
+    /** Returns whether a join may be in progress, that is, whether its request ID is stored. */
+    boolean isJoining() {
+        return Files.exists(directory.resolve(PENDING_JOIN_FILE));
     }
 
     /**
-     * Returns the files with this node's secrets: whoever reads them can act as this node. Not all of them are always
-     * there.
+     * Returns the node's identity.
+     *
+     * @throws IOException if the node has not joined or its files cannot be read
      */
-    public List<Path> secretFiles() {
-        return List.of(folder.resolve(WIREGUARD), folder.resolve(PRESHARED), folder.resolve(TLS_KEY));
-    }
-
-    /** Whether a join may be under way: its request id is stored. */
-    boolean isJoining() {
-        return Files.exists(folder.resolve(JOINING));
-    }
-
-    /** @throws IOException if the node has not joined, or its files cannot be read; the message says what to do */
     public Identity identity() throws IOException {
         if (!hasJoined()) {
-            boolean manager = Files.exists(folder.resolve("settings.json"));
+            boolean manager = Files.exists(directory.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? folder + " is a manager's; its own node is in " + folder.resolve("node")
+                            ? directory + " is a manager's; its own node is in " + directory.resolve("node")
                                     + ", and 'fabric node' acts on it"
-                            : "no node has joined from " + folder + "; join first, or name its folder with --data");
+                            : "no node has joined from " + directory + "; join first, or name its folder with --data");
         }
-        return read(IDENTITY, Identity.class);
+        return read(IDENTITY_FILE, Identity.class);
     }
 
-    /** Makes what a join needs: keys, and a request id that an interrupted attempt with the same token reuses. */
+    /** Generates the keys and the request ID for a join. Reuses those of an interrupted attempt with the same token. */
     public RequestId beginJoin(String tokenHash) throws IOException {
-        AtomicFiles.makeFolder(folder);
-        if (isJoining() && Files.exists(folder.resolve(WIREGUARD)) && Files.exists(folder.resolve(TLS_PUBLIC))) {
-            Joining before = read(JOINING, Joining.class);
-            if (before.token().equals(tokenHash)) {
-                return before.request();
+        AtomicFiles.createDirectory(directory);
+        if (isJoining()
+                && Files.exists(directory.resolve(WIREGUARD_KEYS_FILE))
+                && Files.exists(directory.resolve(TLS_PUBLIC_KEY_FILE))) {
+            PendingJoin previous = read(PENDING_JOIN_FILE, PendingJoin.class);
+            if (previous.token().equals(tokenHash)) {
+                return previous.request();
             }
         }
-        // An old request must not be repeated with new keys, and what an older membership saw must not count for this
-        // one.
+        // An old request must not be retried with new keys, and state from a previous membership must not carry over.
         removeAll();
         createKeys();
         KeyPair tls = KeyPairs.generateP256();
-        AtomicFiles.write(folder.resolve(TLS_KEY), tls.getPrivate().getEncoded());
-        AtomicFiles.write(folder.resolve(TLS_PUBLIC), tls.getPublic().getEncoded());
-        Joining joining = new Joining(new RequestId(UUID.randomUUID().toString()), tokenHash);
-        write(JOINING, joining);
-        return joining.request();
+        AtomicFiles.write(directory.resolve(TLS_KEY_FILE), tls.getPrivate().getEncoded());
+        AtomicFiles.write(
+                directory.resolve(TLS_PUBLIC_KEY_FILE), tls.getPublic().getEncoded());
+        PendingJoin pending = new PendingJoin(new RequestId(UUID.randomUUID().toString()), tokenHash);
+        write(PENDING_JOIN_FILE, pending);
+        return pending.request();
     }
 
-    /** The TLS keys of the join that is under way; a repeat must show the same. */
-    KeyPair joiningTlsKeys() throws IOException {
-        return new KeyPair(KeyPairs.decodePublic("EC", Files.readAllBytes(folder.resolve(TLS_PUBLIC))), tlsKey());
+    /** Returns the TLS key pair of the pending join. A retry must present the same keys. */
+    KeyPair pendingTlsKeys() throws IOException {
+        return new KeyPair(
+                KeyPairs.decodePublic("EC", Files.readAllBytes(directory.resolve(TLS_PUBLIC_KEY_FILE))), tlsKey());
     }
 
-    /** Makes the WireGuard keys of a node. */
+    /** Generates and stores the node's WireGuard keys. */
     public NodeKeys createKeys() throws IOException {
-        AtomicFiles.makeFolder(folder);
+        AtomicFiles.createDirectory(directory);
         WireGuardKeys keys = WireGuardKeys.generate();
         saveKeys(keys);
         return keys.publicKeys();
     }
 
     /**
-     * Stores what a node gets when it is admitted.
+     * Stores the result of a successful join.
      *
-     * @param tlsKey the key of the certificate; it is stored in this folder and nowhere else
-     * @param netmap null while the node waits for approval
+     * @param tlsKey the certificate's private key, which is stored only in this directory
+     * @param netmap null while the node awaits approval
      */
     public void completeJoin(
             Identity identity,
             java.security.PrivateKey tlsKey,
             Bytes certificate,
-            TrustBundle authorities,
+            TrustBundle trustBundle,
             @Nullable SignedNetmap netmap)
             throws IOException {
-        AtomicFiles.write(folder.resolve(TLS_KEY), tlsKey.getEncoded());
-        AtomicFiles.write(folder.resolve(TLS_CERTIFICATE), certificate.toArray());
-        believe(authorities);
+        AtomicFiles.write(directory.resolve(TLS_KEY_FILE), tlsKey.getEncoded());
+        AtomicFiles.write(directory.resolve(TLS_CERTIFICATE_FILE), certificate.toArray());
+        saveTrustBundle(trustBundle);
         if (netmap != null) {
             writeNetmap(netmap);
         }
-        write(IDENTITY, identity);
-        Files.deleteIfExists(folder.resolve(JOINING));
+        write(IDENTITY_FILE, identity);
+        Files.deleteIfExists(directory.resolve(PENDING_JOIN_FILE));
     }
 
     /**
-     * Removes all files of the node, since it was refused or has left. Other files stay, and so does a folder that the
-     * node cannot remove, such as a volume's.
+     * Deletes all of the node's files after it was rejected or has left. Keeps unrelated files, and the directory
+     * itself if it cannot be deleted, such as a mount point.
      */
     public void erase() throws IOException {
         removeAll();
-        try (var rest = Files.list(folder)) {
-            if (rest.findAny().isPresent()) {
+        try (var remaining = Files.list(directory)) {
+            if (remaining.findAny().isPresent()) {
                 return;
             }
         } catch (NoSuchFileException e) {
             return;
         }
         try {
-            Files.delete(folder);
+            Files.delete(directory);
         } catch (FileSystemException e) {
             LOGGER.log(Level.DEBUG, "an empty folder stays: {0}", e.getMessage());
         }
     }
 
     /**
-     * Removes the files of the node. Those that say that it has joined or joins go first: without them the rest counts
-     * for nothing.
+     * Deletes the node's files, starting with those that mark it as joined or joining. Without them the others are
+     * ignored.
      */
     private void removeAll() throws IOException {
         for (String name : List.of(
-                IDENTITY,
+                IDENTITY_FILE,
                 COMMAND_SOCKET,
-                JOINING,
-                WIREGUARD,
-                PRESHARED,
-                Gateway.FILE,
-                NETMAP,
-                SEEN,
-                TLS_KEY,
-                TLS_PUBLIC,
-                TLS_CERTIFICATE,
-                AUTHORITIES,
-                HostMemory.EXIT,
-                HostMemory.FORWARDING,
-                HostMemory.OFFERED,
-                HostMemory.NAMED,
-                HostMemory.OUTSIDE)) {
+                PENDING_JOIN_FILE,
+                WIREGUARD_KEYS_FILE,
+                PSK_FILE,
+                DeviceGateway.FILE,
+                NETMAP_FILE,
+                LATEST_VERSION_FILE,
+                TLS_KEY_FILE,
+                TLS_PUBLIC_KEY_FILE,
+                TLS_CERTIFICATE_FILE,
+                TRUST_BUNDLE_FILE,
+                HostSettingsStore.EXIT_NODE_FILE,
+                HostSettingsStore.FORWARDING_FILE,
+                HostSettingsStore.ROUTES_FILE,
+                HostSettingsStore.DNS_FILE,
+                HostSettingsStore.QUARANTINE_FILE)) {
             delete(name);
         }
     }
 
     public java.security.PrivateKey tlsKey() throws IOException {
-        return KeyPairs.decodePrivate("EC", Files.readAllBytes(folder.resolve(TLS_KEY)));
+        return KeyPairs.decodePrivate("EC", Files.readAllBytes(directory.resolve(TLS_KEY_FILE)));
     }
 
     public X509Certificate certificate() throws IOException {
         return certificate.get();
     }
 
-    /** The authorities of its cluster that it believes. */
-    public TrustBundle authorities() throws IOException {
-        return authorities.get();
+    /** Returns the CA certificates that the node trusts. */
+    public TrustBundle trustBundle() throws IOException {
+        return trustBundle.get();
     }
 
-    private TrustBundle authorities(byte[] file) throws IOException {
+    private TrustBundle trustBundle(byte[] file) throws IOException {
         try {
-            return TrustBundle.of(List.of(read(AUTHORITIES, file, CaCertificate[].class)));
+            return TrustBundle.of(List.of(read(TRUST_BUNDLE_FILE, file, CaCertificate[].class)));
         } catch (CryptoException e) {
-            throw damaged(AUTHORITIES, e);
+            throw corruptFile(TRUST_BUNDLE_FILE, e);
         }
     }
 
-    /** Returns the authorities that the node believes, for callers in the middle of a TLS handshake. */
-    public TrustBundle believed() {
+    /** Returns the trust bundle without a checked exception, for use during a TLS handshake. */
+    public TrustBundle trustedCas() {
         try {
-            return authorities();
+            return trustBundle();
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }
     }
 
-    /** Believes these authorities from now on, and no others. */
-    public synchronized void believe(TrustBundle authorities) throws IOException {
-        write(AUTHORITIES, authorities.entries().toArray(CaCertificate[]::new));
+    /** Replaces the trust bundle. */
+    public synchronized void saveTrustBundle(TrustBundle trustBundle) throws IOException {
+        write(TRUST_BUNDLE_FILE, trustBundle.entries().toArray(CaCertificate[]::new));
     }
 
-    /** Believes these authorities if they are of a later step than those that are believed when they are written. */
-    synchronized void believeIfLater(TrustBundle offered) throws IOException {
-        if (offered.isNewerThan(authorities())) {
-            believe(offered);
+    /** Replaces the trust bundle if the given one is from a later CA rotation step than the stored one. */
+    synchronized void saveTrustBundleIfNewer(TrustBundle candidate) throws IOException {
+        if (candidate.isNewerThan(trustBundle())) {
+            saveTrustBundle(candidate);
         }
     }
 
-    /** Stores the certificate that follows the present one, for the same key. */
+    /** Stores a renewed certificate for the same key. */
     public void saveCertificate(X509Certificate certificate) throws IOException {
         AtomicFiles.write(
-                folder.resolve(TLS_CERTIFICATE),
+                directory.resolve(TLS_CERTIFICATE_FILE),
                 Certificates.encode(certificate).toArray());
     }
 
-    /** The public halves of the WireGuard keys. */
+    /** Returns the node's WireGuard public keys. */
     public NodeKeys publicKeys() throws IOException {
         return keys().publicKeys();
     }
 
     WireGuardKeys keys() throws IOException {
-        StoredKeys stored = read(WIREGUARD, StoredKeys.class);
+        StoredKeys stored = read(WIREGUARD_KEYS_FILE, StoredKeys.class);
         try {
             return new WireGuardKeys(
                     decode(stored.main()),
@@ -330,13 +332,13 @@ public final class NodeStore {
                     stored.nextMain() == null ? null : decode(stored.nextMain()),
                     stored.nextSpare() == null ? null : decode(stored.nextSpare()));
         } catch (IllegalArgumentException e) {
-            throw damaged(WIREGUARD, e);
+            throw corruptFile(WIREGUARD_KEYS_FILE, e);
         }
     }
 
     void saveKeys(WireGuardKeys keys) throws IOException {
         write(
-                WIREGUARD,
+                WIREGUARD_KEYS_FILE,
                 new StoredKeys(
                         encode(keys.main()),
                         encode(keys.spare()),
@@ -344,40 +346,39 @@ public final class NodeStore {
                         keys.nextSpare() == null ? null : encode(keys.nextSpare())));
     }
 
-    /** Returns the pre-shared keys that the node was given. */
-    Map<PeerPair, PresharedKey> pairKeys() throws IOException {
-        if (!Files.exists(folder.resolve(PRESHARED))) {
+    /** Returns the stored PSKs. */
+    Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
+        if (!Files.exists(directory.resolve(PSK_FILE))) {
             return Map.of();
         }
         Map<PeerPair, PresharedKey> keys = new HashMap<>();
         try {
-            for (StoredPairKey stored : read(PRESHARED, StoredPairKey[].class)) {
+            for (StoredPresharedKey stored : read(PSK_FILE, StoredPresharedKey[].class)) {
                 keys.put(stored.pair(), PresharedKey.of(Base64.getDecoder().decode(stored.key())));
             }
         } catch (IllegalArgumentException e) {
-            throw damaged(PRESHARED, e);
+            throw corruptFile(PSK_FILE, e);
         }
         return Map.copyOf(keys);
     }
 
-    void savePairKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
-        StoredPairKey[] stored = keys.entrySet().stream()
-                .map(each -> new StoredPairKey(
-                        each.getKey(),
-                        Base64.getEncoder().encodeToString(each.getValue().secretBytes())))
-                .toArray(StoredPairKey[]::new);
-        write(PRESHARED, stored);
+    void savePresharedKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
+        StoredPresharedKey[] stored = keys.entrySet().stream()
+                .map(entry -> new StoredPresharedKey(
+                        entry.getKey(),
+                        Base64.getEncoder().encodeToString(entry.getValue().secretBytes())))
+                .toArray(StoredPresharedKey[]::new);
+        write(PSK_FILE, stored);
     }
 
     /**
-     * Returns the newest configuration that was verified: a full one from the file's first line, and the deltas that
-     * followed it, one from each further line. A last line without an end is left out: the node died while it wrote it.
-     * Empty before the first.
+     * Returns the latest verified netmap, or empty if there is none. The file has the full netmap on its first line and
+     * one delta on each further line. An unterminated last line is the result of a crash and is ignored.
      */
     public Optional<SignedNetmap> netmap() throws IOException {
         String text;
         try {
-            text = new String(Files.readAllBytes(folder.resolve(NETMAP)), StandardCharsets.UTF_8);
+            text = new String(Files.readAllBytes(directory.resolve(NETMAP_FILE)), StandardCharsets.UTF_8);
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
@@ -385,87 +386,90 @@ public final class NodeStore {
         if (end < 0) {
             return Optional.of(SignedNetmap.of(text));
         }
-        String whole = text.substring(end + 1, text.lastIndexOf('\n') + 1);
+        String completeLines = text.substring(end + 1, text.lastIndexOf('\n') + 1);
         return Optional.of(
-                new SignedNetmap(text.substring(0, end), whole.lines().toList()));
+                new SignedNetmap(text.substring(0, end), completeLines.lines().toList()));
     }
 
-    /** Returns when the newest configuration was stored; empty before the first. */
-    Optional<Instant> configuredAt() throws IOException {
+    /** Returns when the latest netmap was stored, or empty if there is none. */
+    Optional<Instant> netmapModifiedAt() throws IOException {
         try {
-            return Optional.of(Files.getLastModifiedTime(folder.resolve(NETMAP)).toInstant());
+            return Optional.of(
+                    Files.getLastModifiedTime(directory.resolve(NETMAP_FILE)).toInstant());
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
     }
 
     /**
-     * Stores a configuration, and its edition in a second file too: that one still counts if the first cannot be
-     * verified, as with a wrong clock.
+     * Stores a netmap, and its version in a separate file. The version still applies if the netmap cannot be verified
+     * later, for example because the clock is wrong.
      */
-    synchronized void saveNetmap(SignedNetmap netmap, StateVersion edition) throws IOException {
+    synchronized void saveNetmap(SignedNetmap netmap, StateVersion version) throws IOException {
         writeNetmap(netmap);
-        write(SEEN, edition);
+        write(LATEST_VERSION_FILE, version);
     }
 
     private void writeNetmap(SignedNetmap netmap) throws IOException {
-        AtomicFiles.write(folder.resolve(NETMAP), text(netmap));
-        keepNetmap(netmap);
+        AtomicFiles.write(directory.resolve(NETMAP_FILE), serialize(netmap));
+        markValidPrefix(netmap);
     }
 
-    /** Notes how much of the stored file is good; the next delta overwrites the rest. */
-    synchronized void keepNetmap(SignedNetmap netmap) {
-        netmapBase = netmap.base().length() + 1L;
-        netmapEnd = text(netmap).length;
+    /** Records the length of the netmap file's valid prefix. The next delta overwrites anything after it. */
+    synchronized void markValidPrefix(SignedNetmap netmap) {
+        baseLength = netmap.base().length() + 1L;
+        validLength = serialize(netmap).length;
     }
 
-    private static byte[] text(SignedNetmap netmap) {
+    private static byte[] serialize(SignedNetmap netmap) {
         StringBuilder text = new StringBuilder(netmap.base()).append('\n');
         netmap.deltas().forEach(delta -> text.append(delta).append('\n'));
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Stores a delta after the good part of the file; it is on the disk once this returns. */
+    /** Appends a delta after the valid prefix of the netmap file and syncs it to disk. */
     synchronized void appendDelta(String line) throws IOException {
-        if (netmapEnd == 0) {
+        if (validLength == 0) {
             throw new IOException("there is no configuration that a delta could follow");
         }
-        // The line feed before it is written once more: a file of an earlier version has none.
+        // Rewrite the preceding newline, because files from older versions do not end with one.
         ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));
-        long at = netmapEnd - 1;
-        try (FileChannel file = FileChannel.open(folder.resolve(NETMAP), StandardOpenOption.WRITE)) {
-            file.truncate(netmapEnd);
-            file.position(at);
+        long position = validLength - 1;
+        try (FileChannel file = FileChannel.open(directory.resolve(NETMAP_FILE), StandardOpenOption.WRITE)) {
+            file.truncate(validLength);
+            file.position(position);
             while (bytes.hasRemaining()) {
                 file.write(bytes);
             }
             file.force(true);
         } catch (IOException e) {
-            throw new IOException("cannot write " + folder.resolve(NETMAP) + ": " + e.getMessage(), e);
+            throw new IOException("cannot write " + directory.resolve(NETMAP_FILE) + ": " + e.getMessage(), e);
         }
-        netmapEnd = at + bytes.limit();
+        validLength = position + bytes.limit();
     }
 
-    /** Keeps the configuration that a join has verified, for the agent that follows in this process. */
-    synchronized void handOver(SignedNetmap signed, VerifiedNetmap verified) {
-        handedOver = Map.of(signed, verified);
+    /** Caches the netmap verified during the join for the agent that starts next in this process. */
+    synchronized void cacheVerified(SignedNetmap signed, VerifiedNetmap verified) {
+        verifiedAtJoin = Map.of(signed, verified);
     }
 
-    /** Returns what was handed over, once, if it is what is stored. */
-    synchronized Optional<VerifiedNetmap> takeOver(SignedNetmap stored) {
-        Optional<VerifiedNetmap> verified = Optional.ofNullable(handedOver.get(stored));
-        handedOver = Map.of();
+    /** Clears the cached netmap and returns it if it matches the stored one. */
+    synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
+        Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
+        verifiedAtJoin = Map.of();
         return verified;
     }
 
-    /** Returns the length of the deltas, in lengths of the full configuration. */
-    synchronized double growth() {
-        return netmapBase == 0 ? 0 : (double) (netmapEnd - netmapBase) / Math.max(netmapBase, MIN_BASE);
+    /** Returns the total size of the deltas as a multiple of the full netmap's size. */
+    synchronized double deltaRatio() {
+        return baseLength == 0 ? 0 : (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES);
     }
 
-    /** Returns the newest edition that was ever admitted here. */
-    StateVersion seen() throws IOException {
-        StateVersion saved = Files.exists(folder.resolve(SEEN)) ? read(SEEN, StateVersion.class) : StateVersion.NONE;
+    /** Returns the latest netmap version that this node has ever accepted. */
+    StateVersion latestVersion() throws IOException {
+        StateVersion saved = Files.exists(directory.resolve(LATEST_VERSION_FILE))
+                ? read(LATEST_VERSION_FILE, StateVersion.class)
+                : StateVersion.NONE;
         StateVersion claimed = netmap().map(SignedNetmap::unverifiedVersion).orElse(StateVersion.NONE);
         return saved.isBefore(claimed) ? claimed : saved;
     }
@@ -478,66 +482,63 @@ public final class NodeStore {
         return PrivateKey.of(Base64.getDecoder().decode(text));
     }
 
-    /** Returns the part of the folder that is about this host rather than the node. */
-    public HostMemory host() {
-        return new HostMemory(this);
+    /** Returns the store for host-specific settings. */
+    public HostSettingsStore hostSettings() {
+        return new HostSettingsStore(this);
     }
 
     void delete(String name) throws IOException {
-        Files.deleteIfExists(folder.resolve(name));
+        Files.deleteIfExists(directory.resolve(name));
     }
 
     void write(String name, Object value) throws IOException {
-        AtomicFiles.write(folder.resolve(name), RecordCodec.write(value));
+        AtomicFiles.write(directory.resolve(name), RecordCodec.write(value));
     }
 
     <T> T read(String name, Class<T> type) throws IOException {
-        return read(name, Files.readAllBytes(folder.resolve(name)), type);
+        return read(name, Files.readAllBytes(directory.resolve(name)), type);
     }
 
     private <T> T read(String name, byte[] bytes, Class<T> type) throws IOException {
         try {
             return RecordCodec.read(bytes, type);
         } catch (JacksonException e) {
-            throw damaged(name, e);
+            throw corruptFile(name, e);
         }
     }
 
-    private interface Parser<T> {
+    private interface FileParser<T> {
         T parse(byte[] file) throws IOException;
     }
 
-    /**
-     * A file that is read with each heartbeat and each change, but hardly ever differs: it is parsed again only if it
-     * does.
-     */
-    private final class Remembered<T> {
+    /** A frequently read file that is parsed again only when its contents change. */
+    private final class CachedFile<T> {
         private final String name;
-        private final Parser<T> parser;
-        private volatile @Nullable Parsed<T> last;
+        private final FileParser<T> parser;
+        private volatile @Nullable ParsedFile<T> last;
 
-        Remembered(String name, Parser<T> parser) {
+        CachedFile(String name, FileParser<T> parser) {
             this.name = name;
             this.parser = parser;
         }
 
         T get() throws IOException {
-            byte[] file = Files.readAllBytes(folder.resolve(name));
-            Parsed<T> known = last;
-            if (known == null || !Arrays.equals(known.file(), file)) {
-                known = new Parsed<>(file, parser.parse(file));
-                last = known;
+            byte[] file = Files.readAllBytes(directory.resolve(name));
+            ParsedFile<T> cached = last;
+            if (cached == null || !Arrays.equals(cached.file(), file)) {
+                cached = new ParsedFile<>(file, parser.parse(file));
+                last = cached;
             }
-            return known.value();
+            return cached.value();
         }
     }
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record Parsed<T>(byte[] file, T value) {}
+    private record ParsedFile<T>(byte[] file, T value) {}
 
-    private IOException damaged(String name, @Nullable Exception cause) {
+    private IOException corruptFile(String name, @Nullable Exception cause) {
         return new IOException(
-                folder.resolve(name) + " is damaged; restore it from a backup, or remove the folder and join again",
+                directory.resolve(name) + " is damaged; restore it from a backup, or remove the folder and join again",
                 cause);
     }
 }

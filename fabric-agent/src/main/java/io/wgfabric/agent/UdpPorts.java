@@ -5,14 +5,14 @@ import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 
-/** Checks that ports of this machine are free, before anything is changed. */
+/** Preflight checks that local UDP ports are available. */
 public final class UdpPorts {
     private UdpPorts() {}
 
     /**
-     * Checks that both ports of WireGuard are free.
+     * Checks that both WireGuard ports are available.
      *
-     * @throws TunnelException if another program has one; the message names the option to choose another
+     * @throws TunnelException if one is in use; the message names the option that changes it
      */
     public static void requireFreeWireGuard(int mainPort, int sparePort) {
         requireFree(mainPort, "--wireguard-port");

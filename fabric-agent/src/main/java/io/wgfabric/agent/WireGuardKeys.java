@@ -14,10 +14,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's private WireGuard keys: one for each plane, and the next one of a plane while it is being rotated. They
- * never leave this node. Immutable.
+ * The node's private WireGuard keys: one per interface slot, plus a slot's next key during a rotation. They never leave
+ * the node. Immutable.
  *
- * @param nextMain made and stored before it is published, so that a crash in between loses nothing
+ * @param nextMain generated and persisted before it is published, so that a crash in between loses nothing
  */
 record WireGuardKeys(
         PrivateKey main,
@@ -47,57 +47,57 @@ record WireGuardKeys(
         return all;
     }
 
-    PrivateKey current(InterfaceSlot plane) {
-        return plane == InterfaceSlot.MAIN ? main : spare;
+    PrivateKey current(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? main : spare;
     }
 
-    @Nullable PrivateKey next(InterfaceSlot plane) {
-        return plane == InterfaceSlot.MAIN ? nextMain : nextSpare;
+    @Nullable PrivateKey next(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? nextMain : nextSpare;
     }
 
-    WireGuardKeys withNext(InterfaceSlot plane, @Nullable PrivateKey key) {
-        return plane == InterfaceSlot.MAIN
+    WireGuardKeys withNext(InterfaceSlot slot, @Nullable PrivateKey key) {
+        return slot == InterfaceSlot.MAIN
                 ? new WireGuardKeys(main, spare, key, nextSpare)
                 : new WireGuardKeys(main, spare, nextMain, key);
     }
 
-    /** Returns the keys after the next key of the plane has become the current one. */
-    WireGuardKeys promoted(InterfaceSlot plane) {
-        PrivateKey key = next(plane);
+    /** Returns a copy in which the slot's next key has become its current key. */
+    WireGuardKeys promoted(InterfaceSlot slot) {
+        PrivateKey key = next(slot);
         if (key == null) {
             return this;
         }
-        return plane == InterfaceSlot.MAIN
+        return slot == InterfaceSlot.MAIN
                 ? new WireGuardKeys(key, spare, null, nextSpare)
                 : new WireGuardKeys(main, key, nextMain, null);
     }
 
     /**
-     * Returns the keys for the present phase of a rotation. The next one of a plane is made when its phase has come; it
-     * becomes the current one once the others know it, or goes if its phase is over before. The one that goes is kept
-     * as long as the interface has it: by it an agent that starts again knows that the interface is its own.
+     * Returns the keys for the current rotation phase. A slot's next key is generated when its phase starts. It is
+     * promoted once published, or discarded if the phase ends first. An outgoing key is kept while the interface still
+     * uses it, because a restarted agent recognizes its own interface by that key.
      *
-     * @param self this node's entry in the newest configuration
+     * @param self this node's entry in the latest netmap
      */
-    WireGuardKeys turned(Netmap.Member self, ActualNetwork actual, Supplier<PrivateKey> fresh) {
-        WireGuardKeys turned = this;
-        for (InterfaceSlot plane : InterfaceSlot.values()) {
-            PrivateKey key = next(plane);
-            boolean rekeys = DesiredNetworks.phase(self) == DesiredNetworks.phaseThatRekeys(plane);
+    WireGuardKeys advance(Netmap.Member self, ActualNetwork actual, Supplier<PrivateKey> keyGenerator) {
+        WireGuardKeys result = this;
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            PrivateKey key = next(slot);
+            boolean rekeying = DesiredNetworkFactory.phase(self) == DesiredNetworkFactory.rekeyPhase(slot);
             if (key == null) {
-                turned = rekeys ? turned.withNext(plane, fresh.get()) : turned;
-            } else if (self.keys().key(plane).equals(key.publicKey())) {
-                turned = has(actual, plane, current(plane)) ? turned : turned.promoted(plane);
-            } else if (!rekeys && !has(actual, plane, key)) {
-                turned = turned.withNext(plane, null);
+                result = rekeying ? result.withNext(slot, keyGenerator.get()) : result;
+            } else if (self.keys().key(slot).equals(key.publicKey())) {
+                result = isInstalled(actual, slot, current(slot)) ? result : result.promoted(slot);
+            } else if (!rekeying && !isInstalled(actual, slot, key)) {
+                result = result.withNext(slot, null);
             }
         }
-        return turned;
+        return result;
     }
 
-    private static boolean has(ActualNetwork actual, InterfaceSlot plane, PrivateKey key) {
-        int number = plane == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
-        return Objects.equals(actual.plane(number).publicKey(), key.publicKey());
+    private static boolean isInstalled(ActualNetwork actual, InterfaceSlot slot, PrivateKey key) {
+        int index = slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
+        return Objects.equals(actual.plane(index).publicKey(), key.publicKey());
     }
 
     @Override

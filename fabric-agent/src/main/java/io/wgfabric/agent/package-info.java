@@ -1,4 +1,6 @@
-/** The agent on a node: joins, verifies what it is told, reconciles WireGuard, rotates keys, sends heartbeats. */
+/**
+ * The node agent, which joins the cluster, verifies netmaps, reconciles WireGuard, rotates keys and sends heartbeats.
+ */
 @NullMarked
 package io.wgfabric.agent;
 

@@ -18,120 +18,125 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class ControlClientTest {
-    /** The length of a record's head, in bytes, with which a greeting of TLS 1.3 begins. */
-    private static final int HEAD = 5;
+    /** The length of the TLS record header that precedes a ClientHello. */
+    private static final int TLS_HEADER_BYTES = 5;
 
-    /** Ends each connection during the handshake, as a manager does that stops, or has too many connections. */
+    /**
+     * Closes each connection during the TLS handshake, like a manager that is shutting down or has too many
+     * connections.
+     */
     private static void hangUp(ServerSocket manager) {
         while (!manager.isClosed()) {
             try (Socket connection = manager.accept()) {
-                var unused = connection.getInputStream().readNBytes(HEAD);
+                var unused = connection.getInputStream().readNBytes(TLS_HEADER_BYTES);
                 connection.shutdownOutput();
                 connection.getInputStream().transferTo(OutputStream.nullOutputStream());
             } catch (IOException e) {
-                // The client may be gone already, and so may this manager.
+                // The client or the server socket may already be closed.
             }
         }
     }
 
     @Test
-    void aManagerThatHangsUpIsNotCalledAStranger() throws Exception {
+    void connectionClosedDuringHandshakeIsUnreachableNotUntrusted() throws Exception {
         try (ServerSocket manager = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            Thread serving = new Thread(() -> hangUp(manager), "manager");
-            serving.setDaemon(true);
-            serving.start();
-            String place = "127.0.0.1:" + manager.getLocalPort();
-            ControlClient client = new ControlClient(SSLContext.getDefault(), List.of(place), null);
+            Thread serverThread = new Thread(() -> hangUp(manager), "manager");
+            serverThread.setDaemon(true);
+            serverThread.start();
+            String address = "127.0.0.1:" + manager.getLocalPort();
+            ControlClient client = new ControlClient(SSLContext.getDefault(), List.of(address), null);
             ControlException thrown = assertThrows(
                     ControlException.class,
-                    () -> client.callAt(place, "GET", "/healthz", null, Void.class, Duration.ofSeconds(5)));
+                    () -> client.callOnce(address, "GET", "/healthz", null, Void.class, Duration.ofSeconds(5)));
             assertEquals("unreachable", thrown.slug());
             assertEquals(
-                    "manager " + place + " ended the connection at once: it stops, or has too many; ask again",
+                    "manager " + address + " ended the connection at once: it stops, or has too many; ask again",
                     thrown.getMessage());
         }
     }
 
-    private static String place(ServerSocket manager) {
+    private static String address(ServerSocket manager) {
         return "127.0.0.1:" + manager.getLocalPort();
     }
 
-    /** Whether a client connects; it is kept waiting. */
-    private static boolean isCalled(ServerSocket manager, List<Socket> callers, Duration limit) throws IOException {
-        manager.setSoTimeout(Math.toIntExact(limit.toMillis()));
+    /** Returns whether a client connects within the timeout. The connection is left open without a response. */
+    private static boolean acceptsConnection(ServerSocket manager, List<Socket> connections, Duration timeout)
+            throws IOException {
+        manager.setSoTimeout(Math.toIntExact(timeout.toMillis()));
         try {
-            return callers.add(manager.accept());
+            return connections.add(manager.accept());
         } catch (SocketTimeoutException e) {
             return false;
         }
     }
 
     @Test
-    void oneOfTheOthersIsToldTheSecondOpinionUntilItIsTheNextOnesTurn() throws Exception {
+    void keepsSecondaryManagerUntilIndexChanges() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
-        List<Socket> callers = new ArrayList<>();
+        List<Socket> connections = new ArrayList<>();
         try (ServerSocket preferred = new ServerSocket(0, 5, loopback);
                 ServerSocket second = new ServerSocket(0, 5, loopback);
                 ServerSocket third = new ServerSocket(0, 5, loopback)) {
-            List<String> managers = List.of(place(preferred), place(second), place(third));
+            List<String> managers = List.of(address(preferred), address(second), address(third));
             ControlClient client = new ControlClient(SSLContext.getDefault(), managers, null);
-            List<ServerSocket> told = List.of(second, second, third, second);
-            int[] turns = {0, 0, 1, 2};
-            for (int i = 0; i < turns.length; i++) {
-                client.tellAnother(turns[i], "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-                assertTrue(isCalled(told.get(i), callers, Duration.ofSeconds(5)), "turn " + turns[i]);
+            List<ServerSocket> expected = List.of(second, second, third, second);
+            int[] indexes = {0, 0, 1, 2};
+            for (int i = 0; i < indexes.length; i++) {
+                client.sendToSecondary(indexes[i], "/v1/heartbeat", "alive", Duration.ofMinutes(1));
+                assertTrue(
+                        acceptsConnection(expected.get(i), connections, Duration.ofSeconds(5)), "turn " + indexes[i]);
             }
         } finally {
-            for (Socket caller : callers) {
-                caller.close();
+            for (Socket connection : connections) {
+                connection.close();
             }
         }
     }
 
     @Test
-    void aSecondManagerWithoutAnAnswerIsPassedOver() throws Exception {
+    void skipsUnresponsiveSecondaryManager() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
-        List<Socket> callers = new ArrayList<>();
+        List<Socket> connections = new ArrayList<>();
         try (ServerSocket preferred = new ServerSocket(0, 5, loopback);
-                ServerSocket mute = new ServerSocket(0, 5, loopback);
+                ServerSocket unresponsive = new ServerSocket(0, 5, loopback);
                 ServerSocket third = new ServerSocket(0, 5, loopback)) {
-            List<String> managers = List.of(place(preferred), place(mute), place(third));
+            List<String> managers = List.of(address(preferred), address(unresponsive), address(third));
             ControlClient client = new ControlClient(SSLContext.getDefault(), managers, null);
-            client.tellAnother(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-            assertTrue(isCalled(mute, callers, Duration.ofSeconds(5)));
-            callers.remove(0).close();
-            // The client notices that at its own time.
+            client.sendToSecondary(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
+            assertTrue(acceptsConnection(unresponsive, connections, Duration.ofSeconds(5)));
+            connections.remove(0).close();
+            // The client detects the failure asynchronously.
             await().until(() -> {
-                client.tellAnother(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-                return isCalled(third, callers, Duration.ofMillis(100));
+                client.sendToSecondary(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
+                return acceptsConnection(third, connections, Duration.ofMillis(100));
             });
         } finally {
-            for (Socket caller : callers) {
-                caller.close();
+            for (Socket connection : connections) {
+                connection.close();
             }
         }
     }
 
-    /** The tunnels to a manager whose address has changed then bring its news too. */
+    /** The fallback lets a node receive netmaps through the tunnel from a manager whose address has changed. */
     @Test
-    void whereNobodyAnswersOutside_managersAreAskedWithinTheFabric() throws Exception {
-        List<Socket> callers = new ArrayList<>();
-        try (ServerSocket inside = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            ServerSocket gone = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-            gone.close();
-            List<String> managers = List.of(place(gone));
+    void fallsBackToOverlayAddressesWhenUnderlayIsUnreachable() throws Exception {
+        List<Socket> connections = new ArrayList<>();
+        try (ServerSocket overlay = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            ServerSocket closed = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+            closed.close();
+            List<String> managers = List.of(address(closed));
             ControlClient client = new ControlClient(SSLContext.getDefault(), managers, null);
-            client.setWithin(List.of(place(inside)));
-            Thread asking = new Thread(
+            client.setOverlayAddresses(List.of(address(overlay)));
+            Thread clientThread = new Thread(
                     () -> assertThrows(
                             ControlException.class, () -> client.call("GET", "/v1/status", null, String.class)),
                     "asking");
-            asking.start();
-            assertTrue(isCalled(inside, callers, Duration.ofSeconds(5)));
+            clientThread.start();
+            assertTrue(acceptsConnection(overlay, connections, Duration.ofSeconds(5)));
             assertEquals(managers, client.managers(), "what is told to others");
-            asking.interrupt();
-            asking.join();
-            callers.remove(0).close();
+            clientThread.interrupt();
+            clientThread.join();
+            connections.remove(0).close();
         }
     }
 }

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.HostNetworks.Attached;
-import io.wgfabric.agent.HostNetworks.Overlap;
+import io.wgfabric.agent.HostNetworks.AttachedAddress;
+import io.wgfabric.agent.HostNetworks.PoolOverlap;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
@@ -37,8 +37,8 @@ class HostNetworksTest {
     @TempDir
     Path temp;
 
-    private static Attached attached(String name, String address, int length) {
-        return new Attached(name, Address.parse(address), length);
+    private static AttachedAddress attached(String name, String address, int length) {
+        return new AttachedAddress(name, Address.parse(address), length);
     }
 
     @ParameterizedTest
@@ -48,65 +48,67 @@ class HostNetworksTest {
         "10.80.255.255, 32, 10.80.255.255/32",
         "fd00:80::5, 48, fd00:80::/48",
     })
-    void networkWithinOrAroundAPoolOverlaps(String address, int length, String network) {
-        List<Overlap> found = HostNetworks.overlaps(POOLS, List.of(attached("eth1", address, length)), Set.of("wgf0"));
+    void detectsSubnetInsideOrContainingPool(String address, int length, String network) {
+        List<PoolOverlap> overlaps =
+                HostNetworks.overlaps(POOLS, List.of(attached("eth1", address, length)), Set.of("wgf0"));
 
-        assertEquals(1, found.size());
-        assertEquals(Prefix.parse(network), found.get(0).network());
-        assertEquals("eth1", found.get(0).interfaceName());
+        assertEquals(1, overlaps.size());
+        assertEquals(Prefix.parse(network), overlaps.get(0).network());
+        assertEquals("eth1", overlaps.get(0).interfaceName());
     }
 
     @ParameterizedTest
     @CsvSource({"10.81.0.1, 16", "192.168.0.1, 24", "fe80::1, 64", "fd00:81::1, 64", "172.17.0.1, 16"})
-    void otherNetworksDoNot(String address, int length) {
+    void disjointSubnetsDoNotOverlap(String address, int length) {
         assertEquals(
                 List.of(), HostNetworks.overlaps(POOLS, List.of(attached("eth1", address, length)), Set.of("wgf0")));
     }
 
     @Test
-    void fabricsOwnInterfacesAreNoOverlap() {
-        List<Attached> own = List.of(attached("wgf0", "10.80.0.1", 32), attached("wgf1", "10.80.0.1", 32));
+    void ignoresOverlayInterfaces() {
+        List<AttachedAddress> overlay = List.of(attached("wgf0", "10.80.0.1", 32), attached("wgf1", "10.80.0.1", 32));
 
-        assertEquals(List.of(), HostNetworks.overlaps(POOLS, own, Set.of("wgf0", "wgf1")));
-        assertEquals(2, HostNetworks.overlaps(POOLS, own, Set.of()).size());
+        assertEquals(List.of(), HostNetworks.overlaps(POOLS, overlay, Set.of("wgf0", "wgf1")));
+        assertEquals(2, HostNetworks.overlaps(POOLS, overlay, Set.of()).size());
     }
 
     @Test
-    void ipv6IsLackingWhereItIsSwitchedOffForOurInterfacesOrForNewOnes() throws Exception {
+    void detectsIpv6DisabledByDefaultOrOnOverlayInterface() throws Exception {
         Path conf = temp.resolve("conf");
-        assertTrue(HostNetworks.lacksIpv6(conf, Set.of("wgf0")), "a kernel without IPv6");
+        assertTrue(HostNetworks.isIpv6Disabled(conf, Set.of("wgf0")), "a kernel without IPv6");
         for (String name : List.of("default", "wgf0", "eth0")) {
             Files.createDirectories(conf.resolve(name));
             Files.writeString(conf.resolve(name).resolve("disable_ipv6"), name.equals("eth0") ? "1\n" : "0\n");
         }
-        assertFalse(HostNetworks.lacksIpv6(conf, Set.of("wgf0", "wgf1")));
-        assertTrue(HostNetworks.lacksIpv6(conf, Set.of("eth0")));
+        assertFalse(HostNetworks.isIpv6Disabled(conf, Set.of("wgf0", "wgf1")));
+        assertTrue(HostNetworks.isIpv6Disabled(conf, Set.of("eth0")));
         Files.writeString(conf.resolve("default").resolve("disable_ipv6"), "1\n");
-        assertTrue(HostNetworks.lacksIpv6(conf, Set.of("wgf0")));
+        assertTrue(HostNetworks.isIpv6Disabled(conf, Set.of("wgf0")));
     }
 
     @Test
-    void interfacesOfThisHostAreRead() {
-        for (Attached each : HostNetworks.attached()) {
-            assertFalse(each.interfaceName().isEmpty());
-            assertTrue(each.network().contains(each.address()), each.toString());
+    void listsLocalInterfaces() {
+        for (AttachedAddress entry : HostNetworks.attached()) {
+            assertFalse(entry.interfaceName().isEmpty());
+            assertTrue(entry.network().contains(entry.address()), entry.toString());
         }
     }
 
     @Test
-    void changesAreToldOnce() {
-        Overlap overlap = new Overlap(POOLS.get(0), "eth1", Prefix.parse("10.80.3.0/24"));
+    void reportsEachOverlapChangeOnce() {
+        PoolOverlap overlap = new PoolOverlap(POOLS.get(0), "eth1", Prefix.parse("10.80.3.0/24"));
 
         assertEquals(
                 List.of("the cluster's pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on interface eth1 of this host:"
                         + " nodes or hosts with the same address cannot both be reached"),
-                HostNetworks.news(List.of(), List.of(overlap)));
-        assertEquals(List.of(), HostNetworks.news(List.of(overlap), List.of(overlap)));
-        assertTrue(HostNetworks.news(List.of(overlap), List.of()).get(0).startsWith("no longer: "));
+                HostNetworks.describeChanges(List.of(), List.of(overlap)));
+        assertEquals(List.of(), HostNetworks.describeChanges(List.of(overlap), List.of(overlap)));
+        assertTrue(
+                HostNetworks.describeChanges(List.of(overlap), List.of()).get(0).startsWith("no longer: "));
     }
 
     @Test
-    void statusWarnsOfAnOverlap() {
+    void statusWarnsAboutOverlap() {
         Netmap netmap = new Netmap(CLUSTER, 1, new Revision(1), 1420, POOLS, List.of());
 
         assertEquals(
@@ -116,10 +118,10 @@ class HostNetworksTest {
     }
 
     @Test
-    void joinIsRefusedBeforeTheTokenIsUsed() {
+    void overlapFailsJoinBeforeTokenIsUsed() {
         KeyPair pair = KeyPairs.generateEd25519();
         Instant now = Instant.now();
-        // Nobody listens there: an attempt to use the token would end as unreachable.
+        // Nothing listens on this port, so using the token would fail as unreachable.
         String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic())
                 .sign(new JoinToken(
                         CLUSTER,
@@ -130,29 +132,31 @@ class HostNetworksTest {
                         Bytes.of(new byte[32]),
                         List.of("127.0.0.1:1"),
                         POOLS));
-        Join.Plan plan = new Join.Plan(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
+        JoinClient.JoinOptions options =
+                new JoinClient.JoinOptions(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
         NodeStore store = new NodeStore(temp.resolve("node"));
 
-        ControlException refused = assertThrows(
-                ControlException.class, () -> Join.join(store, plan, List.of(attached("eth1", "10.80.3.4", 24)), null));
+        ControlException thrown = assertThrows(
+                ControlException.class,
+                () -> JoinClient.join(store, options, List.of(attached("eth1", "10.80.3.4", 24)), null));
 
-        assertEquals("pool-overlap", refused.slug());
+        assertEquals("pool-overlap", thrown.slug());
         assertEquals(
                 "the cluster's pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on interface eth1 of this host, and one"
                         + " would hide the other; the token is not used: take that network off this host, or choose"
                         + " another --pool for the cluster",
-                refused.getMessage());
+                thrown.getMessage());
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
     @Test
-    void theFirstPoolIsTakenThatThisHostIsNotIn() {
+    void selectsFirstNonOverlappingPool() {
         List<Prefix> candidates =
                 List.of(Prefix.parse("10.120.0.0/16"), Prefix.parse("10.121.0.0/16"), Prefix.parse("172.16.0.0/16"));
         assertEquals(candidates.get(0), HostNetworks.firstFree(candidates, List.of()));
-        HostNetworks.Attached lan = new HostNetworks.Attached("eth0", Address.parse("10.120.3.4"), 24);
+        HostNetworks.AttachedAddress lan = new HostNetworks.AttachedAddress("eth0", Address.parse("10.120.3.4"), 24);
         assertEquals(candidates.get(1), HostNetworks.firstFree(candidates, List.of(lan)));
-        HostNetworks.Attached company = new HostNetworks.Attached("eth0", Address.parse("10.1.2.3"), 8);
-        assertEquals(candidates.get(2), HostNetworks.firstFree(candidates, List.of(company)));
+        HostNetworks.AttachedAddress corporate = new HostNetworks.AttachedAddress("eth0", Address.parse("10.1.2.3"), 8);
+        assertEquals(candidates.get(2), HostNetworks.firstFree(candidates, List.of(corporate)));
     }
 }

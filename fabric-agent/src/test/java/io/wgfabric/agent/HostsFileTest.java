@@ -29,18 +29,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HostsFileTest {
-    private static final String OWN = "127.0.0.1 localhost\n# Grüße\n10.1.1.1 printer";
+    private static final String ORIGINAL = "127.0.0.1 localhost\n# Grüße\n10.1.1.1 printer";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
-    private Path folder;
+    private Path directory;
 
     private Path file = Path.of("");
     private HostsFile hosts = new HostsFile(file, "wgf0", false);
 
     @BeforeEach
-    void write() throws IOException {
-        file = Files.writeString(folder.resolve("hosts"), OWN);
+    void createHostsFile() throws IOException {
+        file = Files.writeString(directory.resolve("hosts"), ORIGINAL);
         hosts = new HostsFile(file, "wgf0", false);
     }
 
@@ -79,37 +79,37 @@ class HostsFileTest {
     }
 
     @Test
-    void namesStandBehindTheHostsOwnLines_andGoWithoutATrace() throws IOException {
-        hosts.keep(netmap(null, 1, 2));
+    void appendsNodeNamesAndRemovesThemCleanly() throws IOException {
+        hosts.update(netmap(null, 1, 2));
         String text = Files.readString(file);
-        assertTrue(text.startsWith(OWN + "\n# The names of the fabric (wgf0)"), text);
+        assertTrue(text.startsWith(ORIGINAL + "\n# The names of the fabric (wgf0)"), text);
         assertTrue(
                 text.contains("\n10.9.0.2 web-2.fabric.internal web-2\nfd09::2 web-2.fabric.internal web-2\n"), text);
 
-        hosts.keep(netmap(null, 2));
+        hosts.update(netmap(null, 2));
         assertTrue(!Files.readString(file).contains("web-1"), "it has gone");
-        new HostsFile(file, "wgf0", false).keep(null);
-        assertEquals(OWN + "\n", Files.readString(file));
+        new HostsFile(file, "wgf0", false).update(null);
+        assertEquals(ORIGINAL + "\n", Files.readString(file));
     }
 
     @Test
-    void whatOthersWriteIsKept_andWhatTheyTakeAwayIsBack() throws IOException {
+    void preservesExternalEditsAndRestoresDeletedBlock() throws IOException {
         Netmap netmap = netmap(null, 1);
-        hosts.keep(netmap);
-        String whole = Files.readString(file);
-        Files.writeString(file, whole + "10.1.1.2 scanner\n");
-        hosts.keep(netmap);
-        assertEquals(whole + "10.1.1.2 scanner\n", Files.readString(file));
-        hosts.keep(netmap(null));
+        hosts.update(netmap);
+        String expected = Files.readString(file);
+        Files.writeString(file, expected + "10.1.1.2 scanner\n");
+        hosts.update(netmap);
+        assertEquals(expected + "10.1.1.2 scanner\n", Files.readString(file));
+        hosts.update(netmap(null));
         assertTrue(Files.readString(file).endsWith("(wgf0).\n10.1.1.2 scanner\n"));
-        hosts.keep(netmap);
-        Files.writeString(file, OWN);
-        hosts.keep(netmap);
-        assertEquals(whole, Files.readString(file));
+        hosts.update(netmap);
+        Files.writeString(file, ORIGINAL);
+        hosts.update(netmap);
+        assertEquals(expected, Files.readString(file));
     }
 
     @Test
-    void recordsAndTheDomainAreTheClusters() {
+    void usesClusterDomainAndCustomRecords() {
         DnsSettings dns = new DnsSettings(
                 "corp.example",
                 List.of(new DnsRecord(new NodeName("db"), "10.9.0.77"), new DnsRecord(new NodeName("www"), "web-1")));
@@ -123,8 +123,8 @@ class HostsFileTest {
     }
 
     @Test
-    void anotherMachinesFileIsLeftAlone() throws IOException {
-        new HostsFile(file, "wgf0", true).keep(netmap(null, 1));
-        assertEquals(OWN, Files.readString(file));
+    void doesNotModifySharedHostsFile() throws IOException {
+        new HostsFile(file, "wgf0", true).update(netmap(null, 1));
+        assertEquals(ORIGINAL, Files.readString(file));
     }
 }

@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 class NodeMetricsTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_700_000_000);
 
-    private static NodeMetrics metrics(String backend, Vitals vitals, boolean known) {
+    private static NodeMetrics metrics(String backend, PeerStats stats, boolean withTimestamps) {
         return new NodeMetrics(
                 "0.1.0",
                 backend,
                 false,
-                vitals,
-                new ByteCounts.Sum(4_000_000_000L, 7),
+                stats,
+                new TrafficCounter.ByteTotals(4_000_000_000L, 7),
                 new StateVersion(2, new Revision(9)),
-                known ? NOW.minusSeconds(3600) : null,
-                known ? NOW.minusSeconds(2) : null,
+                withTimestamps ? NOW.minusSeconds(3600) : null,
+                withTimestamps ? NOW.minusSeconds(2) : null,
                 NOW.plusSeconds(86_400),
                 1,
                 3,
@@ -49,8 +49,8 @@ class NodeMetricsTest {
     }
 
     @Test
-    void eachThingIsToldOnce() {
-        Vitals vitals = new Vitals(
+    void exportsEachMetricOnce() {
+        PeerStats stats = new PeerStats(
                 2,
                 null,
                 List.of(
@@ -78,28 +78,28 @@ class NodeMetricsTest {
                         Map.entry("streams_total", "5"),
                         Map.entry("rotations_total", "3"),
                         Map.entry("certificate_expiry_timestamp_seconds", "1700086400")),
-                samples(metrics("kernel 6.1", vitals, true)));
+                samples(metrics("kernel 6.1", stats, true)));
     }
 
     @Test
-    void whatThereIsNoneOfIsLeftOut() {
-        Map<String, String> told = samples(metrics("kernel", Vitals.NONE, false));
+    void omitsAbsentValues() {
+        Map<String, String> values = samples(metrics("kernel", PeerStats.NONE, false));
 
-        assertEquals("0", told.get("pairs{path=\"direct\"}"));
-        for (String moment : List.of("oldest_handshake", "configuration", "heard")) {
-            assertFalse(told.containsKey(moment + "_timestamp_seconds"), moment);
+        assertEquals("0", values.get("pairs{path=\"direct\"}"));
+        for (String name : List.of("oldest_handshake", "configuration", "heard")) {
+            assertFalse(values.containsKey(name + "_timestamp_seconds"), name);
         }
     }
 
     @Test
-    void labelCannotEndEarly() {
+    void escapesLabelValues() {
         assertEquals(
                 "1",
-                samples(metrics("a\"} 2\n\\b", Vitals.NONE, false))
+                samples(metrics("a\"} 2\n\\b", PeerStats.NONE, false))
                         .get("info{version=\"0.1.0\",backend=\"a\\\"} 2\\n\\\\b\"}"));
     }
 
-    private static ActualNetwork carried(Map<Integer, Long> received) {
+    private static ActualNetwork networkWithReceived(Map<Integer, Long> received) {
         Map<PublicKey, ActualPeer> peers = received.entrySet().stream()
                 .collect(Collectors.toMap(
                         entry -> {
@@ -108,18 +108,24 @@ class NodeMetricsTest {
                             return PublicKey.of(key);
                         },
                         entry -> new ActualPeer(Set.of(), null, 0, null, entry.getValue(), 0)));
-        ActualPlane plane = new ActualPlane(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
-        return new ActualNetwork(plane, ActualPlane.absent());
+        ActualPlane slot = new ActualPlane(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
+        return new ActualNetwork(slot, ActualPlane.absent());
     }
 
     @Test
-    void transferNeverFallsWhenNodesGo() {
-        ByteCounts transfer = new ByteCounts();
+    void byteCountersNeverDecreaseWhenPeersLeave() {
+        TrafficCounter counter = new TrafficCounter();
 
-        assertEquals(0, transfer.look(carried(Map.of(1, 1000L, 2, 50L))).received(), "an agent that starts again");
-        assertEquals(7, transfer.look(carried(Map.of(1, 1002L, 2, 55L))).received());
-        assertEquals(7, transfer.look(carried(Map.of(2, 55L))).received(), "node 1 has gone");
-        assertEquals(27, transfer.look(carried(Map.of(2, 55L, 3, 20L))).received(), "a new one");
-        assertEquals(30, transfer.look(carried(Map.of(2, 3L, 3, 20L))).received(), "an entry was made anew");
+        assertEquals(
+                0,
+                counter.update(networkWithReceived(Map.of(1, 1000L, 2, 50L))).received(),
+                "an agent that starts again");
+        assertEquals(
+                7, counter.update(networkWithReceived(Map.of(1, 1002L, 2, 55L))).received());
+        assertEquals(7, counter.update(networkWithReceived(Map.of(2, 55L))).received(), "node 1 has gone");
+        assertEquals(
+                27, counter.update(networkWithReceived(Map.of(2, 55L, 3, 20L))).received(), "a new one");
+        assertEquals(
+                30, counter.update(networkWithReceived(Map.of(2, 3L, 3, 20L))).received(), "an entry was made anew");
     }
 }

@@ -57,8 +57,8 @@ class NodeStoreTest {
     }
 
     private static void complete(NodeStore store) throws IOException {
-        KeyPair tls = store.joiningTlsKeys();
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+        KeyPair tls = store.pendingTlsKeys();
+        CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         store.completeJoin(
                 new NodeStore.Identity(
                         CLUSTER,
@@ -71,25 +71,25 @@ class NodeStoreTest {
                         51821,
                         null),
                 tls.getPrivate(),
-                Certificates.encode(authority.issueNode(
+                Certificates.encode(ca.issueNode(
                         tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(1)), Instant.now())),
-                TrustBundle.of(authority.certificate()),
+                TrustBundle.of(ca.certificate()),
                 SignedNetmap.of("a.b.c"));
     }
 
     @Test
-    void whatWasStoredIsThereAfterARestart() throws IOException {
+    void stateSurvivesRestart() throws IOException {
         NodeStore store = joined();
-        NodeStore again = store();
-        assertTrue(again.hasJoined());
-        assertEquals(store.identity(), again.identity());
-        assertEquals(store.publicKeys(), again.publicKeys());
-        assertEquals(SignedNetmap.of("a.b.c"), again.netmap().orElseThrow());
-        assertEquals(store.tlsKey(), again.tlsKey());
+        NodeStore reopened = store();
+        assertTrue(reopened.hasJoined());
+        assertEquals(store.identity(), reopened.identity());
+        assertEquals(store.publicKeys(), reopened.publicKeys());
+        assertEquals(SignedNetmap.of("a.b.c"), reopened.netmap().orElseThrow());
+        assertEquals(store.tlsKey(), reopened.tlsKey());
     }
 
     @Test
-    void onlyTheOwnerReadsIt() throws IOException {
+    void filesAreReadableOnlyByOwner() throws IOException {
         joined();
         try (Stream<Path> files = Files.walk(temp.resolve("node"))) {
             for (Path file : files.toList()) {
@@ -100,47 +100,48 @@ class NodeStoreTest {
     }
 
     @Test
-    void anInterruptedJoinIsTheSameRequestAgain() throws IOException {
+    void interruptedJoinReusesRequestId() throws IOException {
         RequestId first = store().beginJoin("hash");
         assertEquals(first, store().beginJoin("hash"));
         assertNotEquals(first, store().beginJoin("another token"));
     }
 
     @Test
-    void aRefusedJoinLeavesNothing() throws IOException {
+    void rejectedJoinLeavesNoFiles() throws IOException {
         NodeStore store = store();
         store.beginJoin("hash");
         store.erase();
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
-    /** A folder whose name ends in a dot can be removed as little as a mount point (rmdir(2), EINVAL and EBUSY). */
+    /** A path that ends in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY). */
     @Test
-    void aFolderThatCannotBeRemovedIsLeftEmpty() throws IOException {
+    void undeletableDirectoryIsLeftEmpty() throws IOException {
         NodeStore store = new NodeStore(temp.resolve("node").resolve("."));
         store.beginJoin("hash");
         store.erase();
-        try (Stream<Path> rest = Files.list(temp.resolve("node"))) {
-            assertEquals(List.of(), rest.toList());
+        try (Stream<Path> remaining = Files.list(temp.resolve("node"))) {
+            assertEquals(List.of(), remaining.toList());
         }
     }
 
     @Test
-    void whatItsAdministratorChoseIsKeptUntilTheNodeGoes() throws IOException {
+    void hostSettingsPersistUntilErase() throws IOException {
         NodeStore store = joined();
-        assertTrue(store.host().exit().isEmpty());
-        store.host().saveExit(new HostMemory.Exit(NodeId.of(7)));
-        assertEquals(NodeId.of(7), store().host().exit().orElseThrow().node());
-        store.host().saveExit(new HostMemory.Exit(null));
-        assertNull(store().host().exit().orElseThrow().node(), "once there was one, and now there is none");
-        store.host().saveOffered(List.of(Prefix.parse("10.3.1.0/24")));
-        store.host().saveNamed(false);
+        assertTrue(store.hostSettings().exitNode().isEmpty());
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(NodeId.of(7)));
+        assertEquals(
+                NodeId.of(7), store().hostSettings().exitNode().orElseThrow().node());
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
+        assertNull(store().hostSettings().exitNode().orElseThrow().node(), "once there was one, and now there is none");
+        store.hostSettings().saveAdvertisedRoutes(List.of(Prefix.parse("10.3.1.0/24")));
+        store.hostSettings().saveDnsEnabled(false);
         store.erase();
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
     @Test
-    void whatIsNotTheNodesStays() throws IOException {
+    void eraseKeepsUnrelatedFiles() throws IOException {
         NodeStore store = joined();
         Files.writeString(temp.resolve("node").resolve("mine.txt"), "mine");
         store.erase();
@@ -149,7 +150,7 @@ class NodeStoreTest {
     }
 
     @Test
-    void aDamagedFileSaysSo() throws IOException {
+    void reportsCorruptFile() throws IOException {
         joined();
         Files.writeString(temp.resolve("node").resolve("node.json"), "{");
         IOException thrown = assertThrows(IOException.class, () -> store().identity());
@@ -157,7 +158,7 @@ class NodeStoreTest {
     }
 
     @Test
-    void theNextKeySurvivesARestartAndIsPromoted() throws IOException {
+    void nextKeySurvivesRestartAndIsPromoted() throws IOException {
         NodeStore store = joined();
         PrivateKey next = PrivateKey.generate(new SecureRandom());
         store.saveKeys(store.keys().withNext(InterfaceSlot.MAIN, next));
@@ -167,40 +168,43 @@ class NodeStoreTest {
         assertFalse(restarted.toString().contains("PrivateKey("), "no key in any text");
     }
 
-    /** Puts a folder in the way of the file that is written beside: the operation ends there, as with a crash. */
+    /**
+     * Creates a directory at the temporary file's path, so that the write fails at that point as if the process had
+     * crashed.
+     */
     private Path block(String name) throws IOException {
         Path file = temp.resolve("node").resolve(name);
         return Files.createDirectories(file.resolveSibling(name + ".new").resolve("in the way"));
     }
 
-    /** Replaces the folder by what a write that broke off leaves beside the file. */
-    private static void unblock(Path block) throws IOException {
-        Files.delete(block);
-        Files.delete(block.getParent());
-        Files.writeString(block.getParent(), "{\"half");
+    /** Replaces the blocking directory with the partial temporary file that an interrupted write leaves behind. */
+    private static void unblock(Path blocker) throws IOException {
+        Files.delete(blocker);
+        Files.delete(blocker.getParent());
+        Files.writeString(blocker.getParent(), "{\"half");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "joining.json"})
-    void aRequestIsNeverRepeatedWithOtherKeys(String name) throws IOException {
+    void neverReusesRequestIdWithDifferentKeys(String name) throws IOException {
         RequestId first = store().beginJoin("hash");
         NodeKeys keys = store().publicKeys();
-        KeyPair tls = store().joiningTlsKeys();
-        Path block = block(name);
+        KeyPair tls = store().pendingTlsKeys();
+        Path blocker = block(name);
         assertThrows(IOException.class, () -> store().beginJoin("another token"));
-        unblock(block);
+        unblock(blocker);
         assertNotEquals(first, store().beginJoin("hash"), "the keys of the first attempt are gone");
         assertNotEquals(keys, store().publicKeys());
-        assertNotEquals(tls.getPublic(), store().joiningTlsKeys().getPublic());
-        assertEquals(store().tlsKey(), store().joiningTlsKeys().getPrivate());
+        assertNotEquals(tls.getPublic(), store().pendingTlsKeys().getPublic());
+        assertEquals(store().tlsKey(), store().pendingTlsKeys().getPrivate());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "joining.json"})
-    void aBeginningThatBrokeOffBeginsAgain(String name) throws IOException {
-        Path block = block(name);
+    void interruptedBeginJoinCanBeRetried(String name) throws IOException {
+        Path blocker = block(name);
         assertThrows(IOException.class, () -> store().beginJoin("hash"));
-        unblock(block);
+        unblock(blocker);
         RequestId request = store().beginJoin("hash");
         NodeKeys keys = store().publicKeys();
         assertEquals(request, store().beginJoin("hash"));
@@ -209,17 +213,17 @@ class NodeStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"tls.key", "tls.crt", "authorities.json", "node.json"})
-    void anAdmissionThatBrokeOffIsAskedForAgainAndCompleted(String name) throws IOException {
+    void interruptedCompleteJoinCanBeRetried(String name) throws IOException {
         RequestId request = store().beginJoin("hash");
         NodeKeys keys = store().publicKeys();
-        PublicKey tls = store().joiningTlsKeys().getPublic();
-        Path block = block(name);
+        PublicKey tls = store().pendingTlsKeys().getPublic();
+        Path blocker = block(name);
         assertThrows(IOException.class, () -> complete(store()));
-        unblock(block);
+        unblock(blocker);
         assertFalse(store().hasJoined());
         assertEquals(request, store().beginJoin("hash"), "so that the first answer comes again");
         assertEquals(keys, store().publicKeys());
-        assertEquals(tls, store().joiningTlsKeys().getPublic());
+        assertEquals(tls, store().pendingTlsKeys().getPublic());
         complete(store());
         assertTrue(store().hasJoined());
         assertFalse(store().isJoining());
@@ -227,13 +231,13 @@ class NodeStoreTest {
     }
 
     @Test
-    void keysThatBrokeOffAreTheOldOnes() throws IOException {
+    void interruptedKeyWriteKeepsOldKeys() throws IOException {
         NodeStore store = joined();
         WireGuardKeys before = store.keys();
-        Path block = block("wireguard.json");
+        Path blocker = block("wireguard.json");
         PrivateKey next = PrivateKey.generate(new SecureRandom());
         assertThrows(IOException.class, () -> store.saveKeys(before.withNext(InterfaceSlot.MAIN, next)));
-        unblock(block);
+        unblock(blocker);
         assertEquals(before, store().keys());
         store().saveKeys(before.withNext(InterfaceSlot.MAIN, next));
         assertEquals(next, store().keys().next(InterfaceSlot.MAIN));
@@ -241,27 +245,27 @@ class NodeStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"node.json", "wireguard.json", "tls.key", "tls.crt", "authorities.json"})
-    void whatAnErasureLeftThatBrokeOffIsNotOfTheNextMembership(String name) throws IOException {
+    void newJoinDiscardsFilesFromInterruptedErase(String name) throws IOException {
         joined();
-        Path folder = temp.resolve("node");
-        Files.writeString(folder.resolve("seen.json"), "{\"epoch\":9,\"revision\":9}");
-        Path file = folder.resolve(name);
+        Path directory = temp.resolve("node");
+        Files.writeString(directory.resolve("seen.json"), "{\"epoch\":9,\"revision\":9}");
+        Path file = directory.resolve(name);
         Files.delete(file);
-        Path inTheWay = Files.createDirectories(file.resolve("in the way"));
+        Path blocker = Files.createDirectories(file.resolve("in the way"));
         assertThrows(IOException.class, () -> store().erase());
-        Files.delete(inTheWay);
+        Files.delete(blocker);
         assertFalse(store().hasJoined() && !name.equals("node.json"));
         Files.delete(file);
         store().beginJoin("hash");
-        try (Stream<Path> left = Files.list(folder)) {
+        try (Stream<Path> remaining = Files.list(directory)) {
             assertEquals(
                     Set.of("joining.json", "tls.key", "tls.pub", "wireguard.json"),
-                    left.map(path -> String.valueOf(path.getFileName())).collect(Collectors.toSet()));
+                    remaining.map(path -> String.valueOf(path.getFileName())).collect(Collectors.toSet()));
         }
     }
 
     @Test
-    void aFolderThatCannotBeMadeSaysWhatToDo() throws IOException {
+    void directoryCreationErrorSuggestsDataOption() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "");
         IOException thrown =
                 assertThrows(IOException.class, () -> new NodeStore(file.resolve("node")).beginJoin("hash"));

@@ -42,45 +42,47 @@ class WireGuardKeysTest {
                 phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
     }
 
-    private static ActualPlane plane(@Nullable PrivateKey key) {
+    private static ActualPlane slot(@Nullable PrivateKey key) {
         return key == null
                 ? ActualPlane.absent()
                 : new ActualPlane(true, true, 1420, key.publicKey(), 51820, Set.of(), Map.of(), Map.of());
     }
 
     private ActualNetwork actual(@Nullable PrivateKey spare) {
-        return new ActualNetwork(plane(keys.current(InterfaceSlot.MAIN)), plane(spare));
+        return new ActualNetwork(slot(keys.current(InterfaceSlot.MAIN)), slot(spare));
     }
 
-    private WireGuardKeys turned(WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ActualNetwork actual) {
-        return from.turned(self(published, phase), actual, () -> next);
-    }
-
-    @Test
-    void theNextKeyIsMadeOnceWhenItsPhaseHasCome() {
-        WireGuardKeys made = turned(keys, keys.publicKeys(), Phase.REKEY_SPARE, actual(null));
-        assertEquals(next, made.next(InterfaceSlot.SPARE));
-        assertNull(made.next(InterfaceSlot.MAIN));
-        assertSame(made, turned(made, keys.publicKeys(), Phase.REKEY_SPARE, actual(null)));
-        assertSame(keys, turned(keys, keys.publicKeys(), null, actual(null)));
+    private WireGuardKeys advance(WireGuardKeys from, NodeKeys published, @Nullable Phase phase, ActualNetwork actual) {
+        return from.advance(self(published, phase), actual, () -> next);
     }
 
     @Test
-    void aKeyThatTheOthersKnowBecomesTheCurrentOne() {
-        WireGuardKeys made = keys.withNext(InterfaceSlot.SPARE, next);
+    void generatesNextKeyOnceInRekeyPhase() {
+        WireGuardKeys withNextKey = advance(keys, keys.publicKeys(), Phase.REKEY_SPARE, actual(null));
+        assertEquals(next, withNextKey.next(InterfaceSlot.SPARE));
+        assertNull(withNextKey.next(InterfaceSlot.MAIN));
+        assertSame(withNextKey, advance(withNextKey, keys.publicKeys(), Phase.REKEY_SPARE, actual(null)));
+        assertSame(keys, advance(keys, keys.publicKeys(), null, actual(null)));
+    }
+
+    @Test
+    void promotesPublishedKey() {
+        WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
         NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
-        WireGuardKeys promoted = turned(made, published, Phase.READY, actual(next));
+        WireGuardKeys promoted = advance(withNextKey, published, Phase.READY, actual(next));
         assertEquals(next, promoted.current(InterfaceSlot.SPARE));
         assertNull(promoted.next(InterfaceSlot.SPARE));
     }
 
-    /** An agent that is killed before it gives the interface another key must know the old one when it starts again. */
+    /** An agent that crashes before replacing the interface's key must still recognize the old key after a restart. */
     @Test
-    void aKeyThatAnInterfaceHasIsNotForgotten() {
-        WireGuardKeys made = keys.withNext(InterfaceSlot.SPARE, next);
-        assertSame(made, turned(made, keys.publicKeys(), null, actual(next)), "the rotation was given up");
-        assertNull(turned(made, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
+    void retainsKeyStillInstalledOnInterface() {
+        WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
+        assertSame(
+                withNextKey, advance(withNextKey, keys.publicKeys(), null, actual(next)), "the rotation was given up");
+        assertNull(advance(withNextKey, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
         NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
-        assertSame(made, turned(made, published, Phase.READY, actual(keys.current(InterfaceSlot.SPARE))));
+        assertSame(
+                withNextKey, advance(withNextKey, published, Phase.READY, actual(keys.current(InterfaceSlot.SPARE))));
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -69,7 +69,8 @@ final class AgentRehearsal {
         NodeStore store = new NodeStore(folder);
         NodeName name = new NodeName(String.valueOf(folder.getFileName()));
         int port = Rehearsal.freePort();
-        var unused = Join.join(store, new Join.Plan(token, Role.PEER, name, null, port, port - 1, "127.0.0.1", null));
+        var unused = JoinClient.join(
+                store, new JoinClient.JoinOptions(token, Role.PEER, name, null, port, port - 1, "127.0.0.1", null));
         return store;
     }
 

@@ -131,10 +131,10 @@ public final class Access {
                 // The local address comes first: a connection to it outlives a change of this machine's address.
                 List<String> managers = new ArrayList<>(client.managers());
                 DataFolder.local(data).ifPresent(own -> managers.add(0, own.toString()));
-                client = client.at(managers);
+                client = client.forManagers(managers);
                 basis = now;
             }
-            return client.at(client.managers());
+            return client.forManagers(client.managers());
         }
     }
 
@@ -147,12 +147,12 @@ public final class Access {
             if (Files.exists(file)) {
                 OperatorFile operator = OperatorFile.read(file);
                 // The manager follows rotations whether or not somebody uses the file.
-                Supplier<TrustBundle> authorities = node.hasJoined() ? node::believed : believed(operator);
+                Supplier<TrustBundle> authorities = node.hasJoined() ? node::trustedCas : believed(operator);
                 return operator(operator, managers, trust(authorities, operator.cluster()));
             }
             if (node.hasJoined() && !managers.isEmpty()) {
                 NodeStore.Identity identity = node.identity();
-                ClusterTrustManager trust = trust(node::believed, identity.cluster());
+                ClusterTrustManager trust = trust(node::trustedCas, identity.cluster());
                 return new Way(new ControlClient(Credentials.of(node).tls(trust), managers, null), trust);
             }
         } catch (AccessDeniedException e) {

@@ -31,7 +31,7 @@ public final class AgentMesh implements Mesh {
     private record Part(Agent agent) implements Running {
         @Override
         public Optional<Endpoint> sees(NodeId node) {
-            return agent.sees(node);
+            return agent.observedEndpoint(node);
         }
 
         @Override

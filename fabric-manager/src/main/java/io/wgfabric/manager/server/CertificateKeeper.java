@@ -67,8 +67,8 @@ final class CertificateKeeper {
     void look(FabricView view, ClusterKeyring keyring) {
         try {
             credentials.follow(view);
-            if (!credentials.authorities().equals(store.authorities())) {
-                store.believe(credentials.authorities());
+            if (!credentials.authorities().equals(store.trustBundle())) {
+                store.saveTrustBundle(credentials.authorities());
             }
             X509Certificate shown = credentials.certificate();
             if (!isDue(shown) && !isOutdated(shown, keyring.trustBundle())) {

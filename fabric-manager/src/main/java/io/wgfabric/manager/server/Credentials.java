@@ -33,7 +33,7 @@ final class Credentials {
     }
 
     static Credentials of(NodeStore node) throws IOException {
-        return new Credentials(node.tlsKey(), node.certificate(), node.authorities());
+        return new Credentials(node.tlsKey(), node.certificate(), node.trustBundle());
     }
 
     X509Certificate certificate() {

@@ -177,7 +177,7 @@ final class DataFolder implements AutoCloseable {
      */
     static DataFolder create(Path root) throws IOException {
         boolean made = !Files.exists(root);
-        AtomicFiles.makeFolder(root);
+        AtomicFiles.createDirectory(root);
         DataFolder folder = new DataFolder(root, made, lock(root));
         try {
             folder.requireNoManager();
@@ -255,7 +255,7 @@ final class DataFolder implements AutoCloseable {
     /** Returns the folder of the log, and makes it if it is missing. */
     Path raft() throws IOException {
         Path folder = root.resolve(RAFT);
-        AtomicFiles.makeFolder(folder);
+        AtomicFiles.createDirectory(folder);
         return folder;
     }
 
@@ -369,7 +369,7 @@ final class DataFolder implements AutoCloseable {
     Netmap configuration(InstantSource clock) throws IOException {
         NodeStore node = node();
         SignedNetmap stored = node.netmap().orElseThrow(() -> new IOException(root + " has no configuration"));
-        return new NetmapVerifier(node.identity().cluster(), node::believed, clock)
+        return new NetmapVerifier(node.identity().cluster(), node::trustedCas, clock)
                 .restore(stored)
                 .verified()
                 .netmap();

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.Reminder;
+import io.wgfabric.agent.LogBackoff;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
@@ -86,7 +86,7 @@ final class Duties implements AutoCloseable {
 
     private @Nullable Long removedNanos;
     private @Nullable Long leaderlessNanos;
-    private Reminder reminder = new Reminder(0);
+    private LogBackoff reminder = new LogBackoff(0);
     private @Nullable MembershipQuestion membership;
 
     /**
@@ -253,7 +253,7 @@ final class Duties implements AutoCloseable {
         Long since = leaderlessNanos;
         if (since == null) {
             leaderlessNanos = now;
-            reminder = new Reminder(now);
+            reminder = new LogBackoff(now);
             return;
         }
         if (now - since < LEADERLESS.toNanos()) {

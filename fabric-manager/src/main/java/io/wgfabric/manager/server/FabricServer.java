@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.Leave;
+import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Node;
@@ -140,7 +140,7 @@ public final class FabricServer implements AutoCloseable {
      */
     public static void erase(Path data) throws IOException {
         try (DataFolder folder = DataFolder.open(data)) {
-            Leave.takeDown(folder.node());
+            LeaveClient.tearDown(folder.node());
             folder.discard();
         }
     }
@@ -311,7 +311,7 @@ public final class FabricServer implements AutoCloseable {
      */
     private void takeDown() {
         try {
-            Leave.takeDown(node);
+            LeaveClient.tearDown(node);
         } catch (IOException | TunnelException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
         }

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
@@ -83,7 +83,7 @@ final class Launch {
             folder.madeKey(keyFile);
             reachable = place.withKey(key.managerKey().publicKey());
             JoinResponse answer =
-                    Join.join(folder.node(), plan(settings, token, managers, reachable), environment.progress());
+                    JoinClient.join(folder.node(), plan(settings, token, managers, reachable), environment.progress());
             Bytes sealingKey = answer.sealingKey();
             if (sealingKey == null) {
                 throw new ControlException(403, "untrusted", "the manager's answer has no sealing key");
@@ -97,7 +97,7 @@ final class Launch {
             folder.saveSettings(settings);
         } catch (ControlException e) {
             // If no answer came, the cluster may have admitted this node; a repeat then continues from the folder.
-            undo(folder, null, e.isWithoutEffect() && !folder.node().hasJoined());
+            undo(folder, null, e.hadNoEffect() && !folder.node().hasJoined());
             throw e;
         } catch (IOException | RuntimeException e) {
             // Once the cluster has admitted this node, its identity and keys are nowhere else.
@@ -107,8 +107,9 @@ final class Launch {
         return resume(folder, settings, reachable, environment, key, true);
     }
 
-    private static Join.Plan plan(Settings settings, String token, List<HostPort> managers, Reachable reachable) {
-        return new Join.Plan(
+    private static JoinClient.JoinOptions plan(
+            Settings settings, String token, List<HostPort> managers, Reachable reachable) {
+        return new JoinClient.JoinOptions(
                 token,
                 Role.MGMT,
                 new NodeName(settings.name()),

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.Reminder;
+import io.wgfabric.agent.LogBackoff;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ManagerServices;
@@ -27,7 +27,7 @@ record Reachable(NodeEndpoints endpoints, ManagerServices services) {
      * @param progress is told that it waits
      */
     static Reachable await(Settings settings, int level, Consumer<String> progress) {
-        Reminder reminder = null;
+        LogBackoff reminder = null;
         while (true) {
             try {
                 return of(settings, level);
@@ -37,7 +37,7 @@ record Reachable(NodeEndpoints endpoints, ManagerServices services) {
                             + ", where others reach this manager; to give it another host: fabric server run"
                             + " --advertise HOST");
                 }
-                reminder = reminder == null ? new Reminder(System.nanoTime()) : reminder;
+                reminder = reminder == null ? new LogBackoff(System.nanoTime()) : reminder;
                 Pause.millis(LOOK_UP_MILLIS);
             }
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.Reminder;
+import io.wgfabric.agent.LogBackoff;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.core.log.LogStatus;
@@ -112,7 +112,7 @@ final class Restoration {
             Supplier<String> what,
             Consumer<String> progress)
             throws IOException {
-        Reminder reminder = new Reminder(System.nanoTime());
+        LogBackoff reminder = new LogBackoff(System.nanoTime());
         long renewed = System.nanoTime();
         while (!condition.getAsBoolean()) {
             Throwable cause = fabric.haltCause();

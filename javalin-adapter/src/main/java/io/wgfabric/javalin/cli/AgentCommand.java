@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.cli;
 
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
@@ -152,9 +152,9 @@ abstract class AgentCommand implements Callable<Integer> {
             log.apply();
             NodeStore store = place.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            JoinResponse answer = Join.join(
+            JoinResponse answer = JoinClient.join(
                     store,
-                    new Join.Plan(
+                    new JoinClient.JoinOptions(
                             token,
                             Role.PEER,
                             new NodeName(name == null ? HostName.asNodeName("peer") : name),

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.Leave;
+import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.NodeStore;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,10 +39,10 @@ final class AgentOptions {
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
         if (metrics != null) {
-            agent.tellMetrics(metrics);
+            agent.exportMetrics(metrics);
         }
         Runnable endCommands = CommandServer.start(
-                store.folder(), command -> command instanceof PeerCommand.Status status && status.of(store));
+                store.directory(), command -> command instanceof PeerCommand.Status status && status.of(store));
         Thread stop = new Thread(
                 () -> {
                     endCommands.run();
@@ -66,7 +66,7 @@ final class AgentOptions {
      */
     private static void leave(NodeStore store) {
         try {
-            Leave.leave(store);
+            LeaveClient.leave(store);
         } catch (IOException | RuntimeException e) {
             LOGGER.log(Level.WARNING, "this ephemeral node could not say good-bye: {0}", e.getMessage());
         }

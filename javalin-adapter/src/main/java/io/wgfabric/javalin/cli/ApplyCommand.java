@@ -140,7 +140,7 @@ final class ApplyCommand extends Inquiry {
             }
         }
         if (!Files.isDirectory(secrets)) {
-            AtomicFiles.makeFolder(secrets);
+            AtomicFiles.createDirectory(secrets);
         }
     }
 

@@ -142,7 +142,7 @@ final class AuditCommand extends Inquiry {
                     failures = 0;
                 } catch (ControlException e) {
                     failures++;
-                    if (e.isRefusal() || failures > PATIENCE) {
+                    if (e.isRejection() || failures > PATIENCE) {
                         throw e;
                     }
                 }

@@ -111,7 +111,7 @@ final class ClientOptions {
             warnIfStale(read);
             Path file = operatorFile();
             if (file != null) {
-                Access.remember(file, client.toldManagers());
+                Access.remember(file, client.advertisedManagers());
             }
             return read;
         } catch (ControlException e) {
@@ -129,7 +129,7 @@ final class ClientOptions {
 
     /** Opens an answer that is not JSON, as bytes. */
     InputStream open(String path) throws IOException {
-        return client().open(path);
+        return client().openStream(path);
     }
 
     /** Warns on standard error, so that a program that reads the answer gets what it expects. */

@@ -102,7 +102,7 @@ final class Contexts {
                     + "' it, or choose another name");
         }
         OperatorFile operator = OperatorFile.read(file);
-        AtomicFiles.makeFolder(files);
+        AtomicFiles.createDirectory(files);
         AtomicFiles.write(kept, Json.mapper().writeValueAsBytes(operator));
         if (current().isEmpty()) {
             use(name);
@@ -119,7 +119,7 @@ final class Contexts {
         if (Files.exists(kept) && OperatorFile.read(kept).signIn() == null) {
             throw new IOException("context " + name + " has an operator's credential; choose another name with --as");
         }
-        AtomicFiles.makeFolder(files);
+        AtomicFiles.createDirectory(files);
         return kept;
     }
 

@@ -1,10 +1,10 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.ExitChoice;
-import io.wgfabric.agent.Leave;
+import io.wgfabric.agent.ExitNodeSelector;
+import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.LocalStatus;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
@@ -147,7 +147,7 @@ final class PeerCommand {
                 header.addAll(List.of("ID", "ROLE", "PLANE", "ADDRESSES"));
             }
             TextTable table = TextTable.of(header);
-            for (LocalStatus.Peer peer : status.peers().stream()
+            for (LocalStatus.PeerStatus peer : status.peers().stream()
                     .sorted(Comparator.comparing(each -> each.name().text()))
                     .toList()) {
                 List<Object> row = new ArrayList<>(List.of(
@@ -170,7 +170,7 @@ final class PeerCommand {
                 table.row(row);
             }
             out.append(table);
-            LocalStatus.Exit exit = status.exit();
+            LocalStatus.ExitNodeStatus exit = status.exit();
             if (exit != null) {
                 out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
                 out.append(
@@ -208,7 +208,7 @@ final class PeerCommand {
         public Integer call() throws IOException {
             NodeStore store = place.store();
             NodeStore.Identity identity = store.identity();
-            NodeClients.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
+            NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
             place.out().println("The rotation of " + identity.name() + "'s keys has begun.");
             place.out().flush();
             return 0;
@@ -245,7 +245,7 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             // A manager offers networks as any node does, for instance to be the exit of its devices.
-            NodeStore ofManager = Access.node(place.store().folder());
+            NodeStore ofManager = Access.node(place.store().directory());
             NodeStore store = ofManager.hasJoined() ? ofManager : place.store();
             NodeStore.Identity identity = store.identity();
             boolean hub = networks.contains("hub");
@@ -261,8 +261,9 @@ final class PeerCommand {
             }
             ApiRequests.SetRoutesRequest body = new ApiRequests.SetRoutesRequest(
                     offered.stream().map(Prefix::parse).toList());
-            NodeClients.of(store).call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
-            store.host().saveOffered(body.networks());
+            NodeClientFactory.of(store)
+                    .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
+            store.hostSettings().saveAdvertisedRoutes(body.networks());
             if (offered.isEmpty()) {
                 place.out().println(identity.name() + " offers no network.");
             }
@@ -322,12 +323,12 @@ final class PeerCommand {
         public Integer call() throws IOException {
             NodeStore store = place.store();
             if (node.equals("off")) {
-                ExitChoice.none(store);
+                ExitNodeSelector.clear(store);
                 place.out().println("This machine uses its own way to the internet.");
             } else {
                 place.out()
                         .println("This machine reaches the internet through "
-                                + ExitChoice.choose(store, node).name()
+                                + ExitNodeSelector.select(store, node).name()
                                 + ", or not at all; 'fabric peer exit off' ends that.");
             }
             place.out().flush();
@@ -352,7 +353,7 @@ final class PeerCommand {
             if (!wanted.equals("on") && !wanted.equals("off")) {
                 throw new IllegalArgumentException("it is on or off");
             }
-            place.store().host().saveNamed(wanted.equals("on"));
+            place.store().hostSettings().saveDnsEnabled(wanted.equals("on"));
             place.out()
                     .println("The agent " + (wanted.equals("on") ? "keeps" : "takes") + " the names of nodes "
                             + (wanted.equals("on") ? "in" : "out of") + " /etc/hosts.");
@@ -383,7 +384,7 @@ final class PeerCommand {
         public Integer call() throws IOException {
             NodeStore store = place.store();
             NodeName left = store.identity().name();
-            confirmation.require("Leave the cluster and erase " + store.folder() + "?");
+            confirmation.require("Leave the cluster and erase " + store.directory() + "?");
             if (force) {
                 leaveAlone(store);
             } else {
@@ -398,7 +399,7 @@ final class PeerCommand {
 
         private static void leave(NodeStore store) throws IOException {
             try {
-                Leave.leave(store);
+                LeaveClient.leave(store);
             } catch (ControlException e) {
                 if (e.status() != ControlException.UNREACHABLE) {
                     throw e;
@@ -409,11 +410,11 @@ final class PeerCommand {
         }
 
         private static void leaveAlone(NodeStore store) throws IOException {
-            if (CommandServer.listens(store.folder())) {
+            if (CommandServer.listens(store.directory())) {
                 throw new IOException(
                         "the agent runs, and would bring the tunnel up again; stop it first: systemctl stop fabric-agent");
             }
-            Leave.takeDown(store);
+            LeaveClient.tearDown(store);
             store.erase();
         }
     }

@@ -319,7 +319,7 @@ final class ServerCommand {
 
         @Override
         public Integer call() throws IOException {
-            Path folder = place.store().folder();
+            Path folder = place.store().directory();
             String name = FabricServer.settings(folder).name();
             if (!yes) {
                 throw new IOException(

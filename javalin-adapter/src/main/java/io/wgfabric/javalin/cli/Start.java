@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
+import io.wgfabric.agent.LibraryPreloader;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.Preload;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.javalin.cli.CommandChannel.Frame;
@@ -53,7 +53,7 @@ public final class Start {
     /** Returns the exit status of an agent, or {@link #NOT_TAKEN} if its line is one for picocli. */
     private static int runAgent(String[] arguments) {
         TlsContexts.restrictToP256();
-        new Preload(arguments[1].equals("join")).start();
+        new LibraryPreloader(arguments[1].equals("join")).start();
         Optional<AgentCommand> command =
                 AgentCommand.of(List.of(arguments).subList(1, arguments.length), System.getenv());
         return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_TAKEN;

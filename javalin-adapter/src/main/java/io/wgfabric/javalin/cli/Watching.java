@@ -59,7 +59,7 @@ final class Watching {
                 }
             } catch (ControlException e) {
                 failures++;
-                if (!Thread.currentThread().isInterrupted() && (e.isRefusal() || failures > PATIENCE)) {
+                if (!Thread.currentThread().isInterrupted() && (e.isRejection() || failures > PATIENCE)) {
                     throw e;
                 }
             }

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.doctor;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.LocalStatus;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.Tunnels;
 import io.wgfabric.api.GatewaySettings;
@@ -94,7 +94,7 @@ public final class Doctor {
             return null;
         }
         return place.settings() == null
-                ? new Access.Way(NodeClients.of(node), NodeClients.trust(node))
+                ? new Access.Way(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
                 : Access.folderWay(place.folder());
     }
 
@@ -232,7 +232,7 @@ public final class Doctor {
             Netmap netmap = LocalStatus.netmap(node, identity);
             add(NodeChecks.way(
                     String.valueOf(identity.interfaceName()),
-                    LocalStatus.strays(netmap, identity.node()).orElse(null)));
+                    LocalStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
             GatewaySettings shared = netmap.gateways();
             if (shared != null
                     && netmap.member(identity.node())
@@ -247,7 +247,7 @@ public final class Doctor {
             if (netmap.member(identity.node()).map(Netmap.Member::routes).isPresent()) {
                 HostProbe.features().forEach((link, features) -> found.addAll(HostChecks.offloads(link, features)));
             }
-            LocalStatus.obstacles(netmap, identity).forEach(obstacle -> add(NodeChecks.firewall(obstacle)));
+            LocalStatus.firewallConflicts(netmap, identity).forEach(obstacle -> add(NodeChecks.firewall(obstacle)));
         } catch (IOException e) {
             add(Finding.failed("way", "this node has no configuration", String.valueOf(e.getMessage())));
         }

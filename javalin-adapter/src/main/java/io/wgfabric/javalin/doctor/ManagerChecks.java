@@ -89,7 +89,7 @@ final class ManagerChecks {
         if (trouble == null) {
             return ok("manager", sight.name() + " answers at " + sight.at());
         }
-        if (trouble.isRefusal()) {
+        if (trouble.isRejection()) {
             return failed("manager", sight.at() + " refuses", String.valueOf(trouble.getMessage()));
         }
         if (trouble.slug().equals("untrusted") && sight.ahead() != null) {

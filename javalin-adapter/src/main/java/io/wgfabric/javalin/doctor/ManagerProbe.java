@@ -95,7 +95,7 @@ final class ManagerProbe {
 
     private Sight status(Sight sight) {
         try {
-            String text = client.at(sight.at()).call("GET", "/v1/status", null, String.class);
+            String text = client.forManagers(sight.at()).call("GET", "/v1/status", null, String.class);
             return new Sight(sight.at(), sight.ahead(), Json.mapper().readTree(text), null);
         } catch (ControlException e) {
             return new Sight(sight.at(), sight.ahead(), null, e);

@@ -50,7 +50,7 @@ record Place(
         }
         paths.add(folder);
         if (settings != null) {
-            paths.add(node.folder());
+            paths.add(node.directory());
             paths.addAll(Access.secretFiles(folder, settings));
         } else {
             paths.addAll(node.secretFiles());

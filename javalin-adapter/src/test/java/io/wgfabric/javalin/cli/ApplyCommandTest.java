@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.Join;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.DnsRecord;
@@ -93,8 +93,11 @@ class ApplyCommandTest {
 
     private void join(FabricServer manager, String name, String token, String... offered) throws IOException {
         NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
-        Join.join(store, new Join.Plan(token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
-        NodeClients.of(store)
+        JoinClient.join(
+                store,
+                new JoinClient.JoinOptions(
+                        token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
+        NodeClientFactory.of(store)
                 .call(
                         "PUT",
                         "/v1/nodes/" + name + "/offered-routes",

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.FabricServer;
@@ -350,10 +350,10 @@ class FabricCommandTest {
     void soIsTheOneThatANodeHearsFrom() throws Exception {
         NodeStore manager = new NodeStore(cluster.data("m1").resolve("node"));
         try (SlowFront front = new SlowFront(server.settings().port(), Duration.ofMillis(2_500))) {
-            ControlClient client = NodeClients.of(manager, List.of("127.0.0.1:" + front.port()));
+            ControlClient client = NodeClientFactory.of(manager, List.of("127.0.0.1:" + front.port()));
             int connections = 0;
             for (int stream = 1; stream <= 2; stream++) {
-                try (InputStream lines = client.open("/v1/watch")) {
+                try (InputStream lines = client.openStream("/v1/watch")) {
                     assertTrue(lines.read() > 0);
                 }
                 // The first connection is given up early; the next ones get the time that a connection was seen to

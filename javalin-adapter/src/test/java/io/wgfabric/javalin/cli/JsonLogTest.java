@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.RequestId;
@@ -60,8 +60,9 @@ class JsonLogTest {
                 .toList();
     }
 
-    private static Join.Plan plan(String token, String name) {
-        return new Join.Plan(token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "192.0.2.7", null);
+    private static JoinClient.JoinOptions plan(String token, String name) {
+        return new JoinClient.JoinOptions(
+                token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "192.0.2.7", null);
     }
 
     @Test
@@ -96,7 +97,7 @@ class JsonLogTest {
             OURS.setLevel(Level.INFO);
             OURS.addHandler(handler);
             try {
-                Join.join(new NodeStore(root.resolve("p1")), plan(token, "web-1"));
+                JoinClient.join(new NodeStore(root.resolve("p1")), plan(token, "web-1"));
                 Awaitility.await()
                         .until(() -> !about("web-1) joined").isEmpty()
                                 || !about(") joined from").isEmpty());
@@ -105,7 +106,7 @@ class JsonLogTest {
 
                 ControlException refused = assertThrows(
                         ControlException.class,
-                        () -> Join.join(new NodeStore(root.resolve("p2")), plan(token, "web-2")));
+                        () -> JoinClient.join(new NodeStore(root.resolve("p2")), plan(token, "web-2")));
 
                 Run audit = Run.of(
                         "audit", "-o", "json", "--data", root.resolve("m1").toString());

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
@@ -56,9 +56,9 @@ class KeyCommandTest {
     void authorityIsRetiredByHandOnlyKnowinglyWhileNodesAreBehind() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
-            Join.join(
+            JoinClient.join(
                     new NodeStore(root.resolve("p1")),
-                    new Join.Plan(
+                    new JoinClient.JoinOptions(
                             TestCluster.token(first, Role.PEER, 1),
                             Role.PEER,
                             new NodeName("p1"),

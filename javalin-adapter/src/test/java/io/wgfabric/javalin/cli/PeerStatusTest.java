@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PeerStatusTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-    private static LocalStatus.Peer peer(String name, int number, @Nullable String via) {
-        return new LocalStatus.Peer(
+    private static LocalStatus.PeerStatus peer(String name, int number, @Nullable String via) {
+        return new LocalStatus.PeerStatus(
                 NodeId.of(number),
                 new NodeName(name),
                 Role.PEER,
@@ -38,7 +38,7 @@ class PeerStatusTest {
                 0.42);
     }
 
-    private static LocalStatus status(LocalStatus.@Nullable Exit exit, LocalStatus.Peer... peers) {
+    private static LocalStatus status(LocalStatus.@Nullable ExitNodeStatus exit, LocalStatus.PeerStatus... peers) {
         return new LocalStatus(
                 ClusterId.of(1),
                 NodeId.of(1),
@@ -72,9 +72,9 @@ class PeerStatusTest {
     void theExitNodeIsShownAndWhetherItCarriesAnything() {
         NodeId exit = NodeId.of(7);
         LocalStatus carried =
-                status(new LocalStatus.Exit(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
+                status(new LocalStatus.ExitNodeStatus(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
         assertTrue(PeerCommand.Status.text(carried, NOW).endsWith("\nExit node gw-1 carries 0.0.0.0/0\n"));
-        LocalStatus dead = status(new LocalStatus.Exit(exit, null, List.of()));
+        LocalStatus dead = status(new LocalStatus.ExitNodeStatus(exit, null, List.of()));
         assertTrue(PeerCommand.Status.text(dead, NOW).contains("\nExit node " + exit + " is not reached: "));
     }
 

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
@@ -58,9 +58,9 @@ class PolicyCommandTest {
     }
 
     private void join(FabricServer manager, String name) throws Exception {
-        Join.join(
+        JoinClient.join(
                 new NodeStore(root.resolve(name)),
-                new Join.Plan(
+                new JoinClient.JoinOptions(
                         TestCluster.token(manager, Role.PEER, 1),
                         Role.PEER,
                         new NodeName(name),

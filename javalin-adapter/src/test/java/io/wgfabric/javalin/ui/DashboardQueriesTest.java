@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
@@ -133,7 +133,7 @@ class DashboardQueriesTest {
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");
         } catch (ControlException e) {
-            assertTrue(e.isRefusal(), e.getMessage());
+            assertTrue(e.isRejection(), e.getMessage());
         }
     }
 
@@ -155,7 +155,7 @@ class DashboardQueriesTest {
         String token = fixture.token(1000);
         fixture.nodes.join("listener", token);
         NodeStore listener = new NodeStore(root.resolve("managers/nodes/listener"));
-        try (InputStream changes = NodeClients.of(listener).open("/v1/watch")) {
+        try (InputStream changes = NodeClientFactory.of(listener).openStream("/v1/watch")) {
             assertTrue(changes.read() >= 0);
             Set<String> without = new TreeSet<>(queries);
             int round = 0;

@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.ui;
 
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.Join;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
@@ -64,9 +64,9 @@ final class TestNodes implements AutoCloseable {
     /** Joins a peer, and sends its heartbeats from then on. */
     NodeId join(String name, String token) throws IOException {
         NodeStore store = new NodeStore(root.resolve("nodes").resolve(name));
-        Join.join(
+        JoinClient.join(
                 store,
-                new Join.Plan(
+                new JoinClient.JoinOptions(
                         token,
                         Role.PEER,
                         new NodeName(name),
@@ -80,7 +80,7 @@ final class TestNodes implements AutoCloseable {
 
     /** Sends the heartbeats of a node that has joined in another way. */
     NodeId speak(String name, NodeStore store) throws IOException {
-        Speaker speaker = new Speaker(store.identity().node(), NodeClients.of(store));
+        Speaker speaker = new Speaker(store.identity().node(), NodeClientFactory.of(store));
         speakers.put(name, speaker);
         return speaker.id();
     }

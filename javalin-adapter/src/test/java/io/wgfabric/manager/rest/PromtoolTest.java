@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -90,9 +90,9 @@ class PromtoolTest {
         try (TestCluster cluster = new TestCluster(root)) {
             String token = TestCluster.token(cluster.init("m1"), Role.PEER, 1);
             NodeStore store = new NodeStore(root.resolve("web-1"));
-            Join.join(
+            JoinClient.join(
                     store,
-                    new Join.Plan(
+                    new JoinClient.JoinOptions(
                             token,
                             Role.PEER,
                             new NodeName("web-1"),
@@ -102,7 +102,7 @@ class PromtoolTest {
                             "127.0.0.1",
                             null));
             try (Agent agent = Agent.start(store, List.of(), new NoInterfaces())) {
-                agent.tellMetrics(told);
+                agent.exportMetrics(told);
                 // This metric appears last: a manager has heard of the node.
                 await().atMost(Duration.ofSeconds(60))
                         .until(() ->

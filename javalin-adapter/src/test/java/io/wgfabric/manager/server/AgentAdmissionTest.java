@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.Join;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -93,9 +93,9 @@ class AgentAdmissionTest {
         String text = operator.call("POST", "/v1/tokens", token, JsonNode.class)
                 .path("token")
                 .asString();
-        return Join.join(
+        return JoinClient.join(
                 store(name),
-                new Join.Plan(
+                new JoinClient.JoinOptions(
                         text,
                         Role.PEER,
                         new NodeName(name),
@@ -164,7 +164,7 @@ class AgentAdmissionTest {
             // The request is in the node's name, as a manager that was taken over could send it: the node's
             // administrator has offered nothing.
             String node = "/v1/nodes/" + agent.identity().node();
-            NodeClients.of(store("web-1")).call("PUT", node + "/offered-routes", network, Void.class);
+            NodeClientFactory.of(store("web-1")).call("PUT", node + "/offered-routes", network, Void.class);
             operator.call("PUT", node + "/routes", network, Void.class);
 
             await().atMost(PATIENCE)

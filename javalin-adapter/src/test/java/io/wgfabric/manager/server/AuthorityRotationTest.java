@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.CertificateRenewal;
+import io.wgfabric.agent.CertificateRenewer;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Revision;
@@ -78,7 +78,7 @@ class AuthorityRotationTest {
     private static void awaitTurned(FabricServer server, Path data, int oldest) {
         NodeStore node = new NodeStore(DataFolder.nodeFolder(data));
         await().atMost(PATIENCE).until(() -> {
-            TrustBundle believed = node.authorities();
+            TrustBundle believed = node.trustBundle();
             return keys(server).used() == 2
                     && keys(server).oldest() == oldest
                     && believed.entries().size() == 3 - oldest
@@ -115,17 +115,17 @@ class AuthorityRotationTest {
     private static void turn(TestPeer peer) throws IOException {
         peer.admit(peer.offered());
         NodeStore store = peer.store();
-        ControlClient client = NodeClients.of(store);
-        CertificateRenewal renewal = new CertificateRenewal(store, client, InstantSource.system());
+        ControlClient client = NodeClientFactory.of(store);
+        CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
         await().atMost(PATIENCE).until(() -> {
-            renewal.look();
-            return renewal.authority() == 2;
+            renewal.renewIfDue();
+            return renewal.caGeneration() == 2;
         });
-        assertEquals(2, store.authorities().generationOf(store.certificate()));
+        assertEquals(2, store.trustBundle().generationOf(store.certificate()));
         var unused = client.call(
                 "POST",
                 "/v1/heartbeat",
-                new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, renewal.authority()),
+                new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, renewal.caGeneration()),
                 String.class);
     }
 
@@ -176,17 +176,17 @@ class AuthorityRotationTest {
 
             turn(there);
             // A peer that was away until its certificate expired gets a new one before it is told anything else.
-            CertificateRenewal lapsed =
-                    new CertificateRenewal(away.store(), NodeClients.of(away.store()), InstantSource.system());
-            lapsed.expired();
-            assertTrue(lapsed.look());
-            assertEquals(2, lapsed.authority());
+            CertificateRenewer lapsed =
+                    new CertificateRenewer(away.store(), NodeClientFactory.of(away.store()), InstantSource.system());
+            lapsed.markExpired();
+            assertTrue(lapsed.renewIfDue());
+            assertEquals(2, lapsed.caGeneration());
             TestPeer late = TestPeer.join(root.resolve("late"), before);
-            assertEquals(2, late.store().authorities().generationOf(late.store().certificate()));
+            assertEquals(2, late.store().trustBundle().generationOf(late.store().certificate()));
             TestPeer fresh = TestPeer.join(root.resolve("new"), TestCluster.token(managers.get(2), Role.PEER, 1));
             fresh.admit(fresh.offered());
             X509Certificate old = lost.store().certificate();
-            TrustBundle both = there.store().authorities();
+            TrustBundle both = there.store().trustBundle();
             for (FabricServer manager : managers) {
                 assertFalse(lost.offered(api(manager)).isEmpty());
                 assertTrue(stolen.opens(manager, both) && stolen.replicates(manager, both));
@@ -196,8 +196,8 @@ class AuthorityRotationTest {
             var unused = Access.operator(file).call("GET", "/v1/nodes", null, String.class);
             assertNotEquals(pinned, OperatorFile.read(file).authority());
             assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-            InputStream kept =
-                    NodeClients.of(lost.store(), List.of(api(managers.get(1)))).open("/v1/watch");
+            InputStream kept = NodeClientFactory.of(lost.store(), List.of(api(managers.get(1))))
+                    .openStream("/v1/watch");
             await().atMost(PATIENCE).until(() -> behind() == 4);
 
             retire();
@@ -210,14 +210,14 @@ class AuthorityRotationTest {
                 for (FabricServer manager : managers) {
                     peer.admit(peer.offered(api(manager)));
                 }
-                assertEquals(1, peer.store().authorities().entries().size());
+                assertEquals(1, peer.store().trustBundle().entries().size());
                 peer.restarted().admit(peer.offered());
             }
-            TrustBundle one = there.store().authorities();
+            TrustBundle one = there.store().trustBundle();
             for (FabricServer manager : managers) {
                 assertFalse(stolen.opens(manager, one) || stolen.replicates(manager, one));
                 assertFalse(stolen.opens(manager, lost.store().tlsKey(), old, one));
-                ControlClient pinnedToOld = NodeClients.of(lost.store(), List.of(api(manager)));
+                ControlClient pinnedToOld = NodeClientFactory.of(lost.store(), List.of(api(manager)));
                 assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
             }
             Netmap newest = there.admit(there.offered());
@@ -235,7 +235,7 @@ class AuthorityRotationTest {
     /** Replaces a lost manager with a new one from a backup. */
     private void restore(FabricServer server, Path data, TestCluster cluster, String to) throws IOException {
         Path backup = root.resolve(to + ".backup");
-        try (InputStream in = Access.folder(data).open("/v1/backup")) {
+        try (InputStream in = Access.folder(data).openStream("/v1/backup")) {
             Files.write(backup, in.readAllBytes());
         }
         Path key = Files.copy(data.resolve("sealing.key"), root.resolve(to + ".key"));
@@ -272,7 +272,7 @@ class AuthorityRotationTest {
             cluster.run("m3");
             for (TestPeer peer : List.of(away, there)) {
                 assertEquals(3, peer.admit(peer.offered()).epoch());
-                assertEquals(1, peer.store().authorities().entries().size());
+                assertEquals(1, peer.store().trustBundle().entries().size());
             }
         }
     }
@@ -297,7 +297,7 @@ class AuthorityRotationTest {
             retire();
             awaitTurned(List.of(alone), 2);
             assertEquals(2, peer.admit(peer.offered()).epoch());
-            assertEquals(1, peer.store().authorities().entries().size());
+            assertEquals(1, peer.store().trustBundle().entries().size());
         }
     }
 
@@ -334,7 +334,7 @@ class AuthorityRotationTest {
             awaitTurned(managers, 2);
             managers = restartAll(cluster, managers);
             peer.admit(peer.offered());
-            assertEquals(1, peer.store().authorities().entries().size());
+            assertEquals(1, peer.store().trustBundle().entries().size());
             TestPeer last = TestPeer.join(root.resolve("p2"), TestCluster.token(managers.get(1), Role.PEER, 1));
             assertEquals(4, last.admit(last.offered()).members().size());
         }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
@@ -220,7 +220,7 @@ class CanaryTest {
                 server.self().id(),
                 server.self().keys().main());
         PresharedKeyResponse answer = TestPeer.patiently(
-                NodeClients.of(peer),
+                NodeClientFactory.of(peer),
                 "POST",
                 "/v1/nodes/" + peer.identity().node() + "/preshared-keys",
                 new PresharedKeyRequest(List.of(pair)),

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Revision;
@@ -68,7 +68,8 @@ class HealthTest {
 
     /** Returns what one manager says of the peer. */
     private JsonNode row(String manager, FabricServer server) throws IOException {
-        ControlClient client = NodeClients.of(new NodeStore(DataFolder.nodeFolder(cluster.data(manager))), api(server));
+        ControlClient client =
+                NodeClientFactory.of(new NodeStore(DataFolder.nodeFolder(cluster.data(manager))), api(server));
         return client.call("GET", "/v1/nodes/" + peer.id(), null, JsonNode.class);
     }
 
@@ -82,7 +83,7 @@ class HealthTest {
     }
 
     private void heartbeat(FabricServer to) throws IOException {
-        NodeClients.of(new NodeStore(root.resolve("peer")), api(to))
+        NodeClientFactory.of(new NodeStore(root.resolve("peer")), api(to))
                 .call(
                         "POST",
                         "/v1/heartbeat",

@@ -72,7 +72,7 @@ final class OldAuthority {
                     .call("GET", "/v1/netmap", null, String.class);
             return true;
         } catch (ControlException e) {
-            if (e.isRefusal()) {
+            if (e.isRejection()) {
                 return false;
             }
             throw e;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.AtomicFiles;
-import io.wgfabric.agent.CertificateRenewal;
+import io.wgfabric.agent.CertificateRenewer;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
@@ -70,11 +70,11 @@ class RenewalTest {
             List<X509Certificate> joined =
                     folders.stream().map(RenewalTest::certificate).toList();
             NodeStore store = new NodeStore(folder);
-            ControlClient client = NodeClients.of(store);
-            CertificateRenewal renewal = new CertificateRenewal(store, client, InstantSource.system());
+            ControlClient client = NodeClientFactory.of(store);
+            CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
 
             await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).until(() -> {
-                renewal.look();
+                renewal.renewIfDue();
                 return joined.stream().allMatch(old -> isExpired(old, InstantSource.system()));
             });
 
@@ -90,7 +90,7 @@ class RenewalTest {
                 String api = server.self().services() == null
                         ? ""
                         : server.self().services().api();
-                assertFalse(NodeClients.of(store, List.of(api))
+                assertFalse(NodeClientFactory.of(store, List.of(api))
                         .call("GET", "/v1/netmap", null, String.class)
                         .isEmpty());
             }
@@ -118,19 +118,20 @@ class RenewalTest {
             X509Certificate joined = certificate(folder);
             only.close();
             NodeStore store = new NodeStore(folder);
-            CertificateRenewal renewal = new CertificateRenewal(store, NodeClients.of(store), InstantSource.system());
+            CertificateRenewer renewal =
+                    new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
             await().atMost(PATIENCE).until(() -> {
-                assertFalse(renewal.look(), "nobody is there to ask");
+                assertFalse(renewal.renewIfDue(), "nobody is there to ask");
                 return isExpired(joined, InstantSource.system());
             });
 
             cluster.run("m1", environment);
-            await().atMost(PATIENCE).until(renewal::look);
+            await().atMost(PATIENCE).until(renewal::renewIfDue);
 
             X509Certificate next = certificate(folder);
             assertNotEquals(joined, next);
             assertEquals(joined.getPublicKey(), next.getPublicKey());
-            assertFalse(NodeClients.of(store)
+            assertFalse(NodeClientFactory.of(store)
                     .call("GET", "/v1/netmap", null, String.class)
                     .isEmpty());
         }
@@ -185,8 +186,8 @@ class RenewalTest {
             String api = second.self().services() == null
                     ? ""
                     : second.self().services().api();
-            ControlClient client = NodeClients.of(new NodeStore(folder), List.of(api));
-            try (InputStream stream = client.open("/v1/watch")) {
+            ControlClient client = NodeClientFactory.of(new NodeStore(folder), List.of(api));
+            try (InputStream stream = client.openStream("/v1/watch")) {
                 submit(first, new Command.RemoveNode(peer.id(), "test"));
                 String heard = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
                 assertTrue(heard.contains("removed"), "the stream ended, and said why");

@@ -69,7 +69,7 @@ class RestoreTest {
     /** Stores what {@code fabric backup} gets, and the sealing key apart from it. */
     private Path backup(String manager) throws IOException {
         Path file = root.resolve("backup");
-        try (InputStream in = Access.folder(cluster.data(manager)).open("/v1/backup")) {
+        try (InputStream in = Access.folder(cluster.data(manager)).openStream("/v1/backup")) {
             Files.write(file, in.readAllBytes());
         }
         Files.copy(cluster.data(manager).resolve("sealing.key"), root.resolve("key"));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.api.Role;
 import java.io.IOException;
 import java.io.InputStream;
@@ -94,7 +94,7 @@ class SilentLineTest {
             FabricServer manager = cluster.init("m1");
             TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.token(manager, Role.PEER, 1));
             try (Line line = new Line(manager.settings().port())) {
-                ControlClient client = NodeClients.of(peer.store(), List.of(line.address()));
+                ControlClient client = NodeClientFactory.of(peer.store(), List.of(line.address()));
                 assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
 
                 line.die();

@@ -71,9 +71,9 @@ final class TakenOverManager implements AutoCloseable {
 
     private static SSLContext tls(NodeStore node) throws IOException {
         ClusterTrustManager managers = new ClusterTrustManager(
-                node::believed, node.identity().cluster(), who -> who.role() == Role.MGMT, InstantSource.system());
+                node::trustedCas, node.identity().cluster(), who -> who.role() == Role.MGMT, InstantSource.system());
         return TlsContexts.context(
-                new ReloadableKeyManager(node.tlsKey(), node.certificate(), node.authorities()), managers);
+                new ReloadableKeyManager(node.tlsKey(), node.certificate(), node.trustBundle()), managers);
     }
 
     /** Passes on the requests of this node from now on; until then it asks as the manager itself. */

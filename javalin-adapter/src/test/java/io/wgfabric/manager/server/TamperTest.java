@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.Join;
+import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -159,9 +159,9 @@ class TamperTest {
         operator = Access.folder(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + honest));
         node = new NodeStore(root.resolve("peer"));
-        Join.join(
+        JoinClient.join(
                 node,
-                new Join.Plan(
+                new JoinClient.JoinOptions(
                         TestCluster.token(server, Role.PEER, 1),
                         Role.PEER,
                         new NodeName("peer"),

@@ -4,10 +4,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
-import io.wgfabric.agent.Join;
-import io.wgfabric.agent.NetmapGuard;
-import io.wgfabric.agent.NodeClients;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.VerifiedNetmapStore;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Revision;
@@ -32,23 +32,23 @@ import org.jspecify.annotations.Nullable;
 /** A peer without an interface: it joins, asks for configurations, and believes what an agent would. */
 final class TestPeer {
     private final NodeStore store;
-    private final NetmapGuard guard;
+    private final VerifiedNetmapStore guard;
 
     private TestPeer(NodeStore store) throws IOException {
         this.store = store;
         NodeStore.Identity identity = store.identity();
-        guard = new NetmapGuard(
+        guard = new VerifiedNetmapStore(
                 store,
                 identity.node(),
-                new NetmapVerifier(identity.cluster(), store::believed, InstantSource.system()));
+                new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system()));
     }
 
     /** @param folder the node's folder, after which it is named */
     static TestPeer join(Path folder, String token) throws IOException {
         NodeStore store = new NodeStore(folder);
-        Join.join(
+        JoinClient.join(
                 store,
-                new Join.Plan(
+                new JoinClient.JoinOptions(
                         token,
                         Role.PEER,
                         new NodeName(String.valueOf(folder.getFileName())),
@@ -75,12 +75,12 @@ final class TestPeer {
     }
 
     Netmap admit(String compact) throws IOException {
-        return guard.admit(compact);
+        return guard.accept(compact);
     }
 
     /** Returns the configuration that the managers offer the node. */
     String ask() throws IOException {
-        return ask(NodeClients.of(store));
+        return ask(NodeClientFactory.of(store));
     }
 
     /**
@@ -88,12 +88,12 @@ final class TestPeer {
      * busy.
      */
     String offered() throws IOException {
-        return patiently(NodeClients.of(store));
+        return patiently(NodeClientFactory.of(store));
     }
 
     /** Returns the configuration that the manager at this place offers the node. */
     String offered(String api) throws IOException {
-        return patiently(NodeClients.of(store, List.of(api)));
+        return patiently(NodeClientFactory.of(store, List.of(api)));
     }
 
     private static String ask(ControlClient client) {
@@ -109,13 +109,13 @@ final class TestPeer {
     /** Tries again as long as no manager answers. */
     static <T> T patiently(Callable<T> call) {
         return await().atMost(Duration.ofMinutes(2))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRefusal())
+                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRejection())
                 .until(call, Objects::nonNull);
     }
 
     private static String patiently(ControlClient client) {
         return await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRefusal())
+                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRejection())
                 .until(() -> ask(client), text -> !text.isEmpty());
     }
 

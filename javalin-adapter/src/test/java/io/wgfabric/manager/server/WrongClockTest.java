@@ -183,7 +183,7 @@ class WrongClockTest {
             byte[] sealing = SealingKeyFile.open(root.resolve("m1").resolve("sealing.key"), Passphrase.NONE)
                     .sealingKey();
             ClusterKeyring keyring = ClusterKeyring.open(only.fabric().view(), new Sealer(sealing), Duration.ofDays(3));
-            Instant begins = begins(store.folder());
+            Instant begins = begins(store.directory());
             MovedClock own = new MovedClock();
             SortedSet<String> voters = new TreeSet<>(List.of("m1", "m2", "m3"));
             ClusterClock clock = new ClusterClock(
@@ -197,11 +197,11 @@ class WrongClockTest {
             keeper.look(only.fabric().view(), keyring);
             clock.receive("m2", RecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
             keeper.look(only.fabric().view(), keyring);
-            assertEquals(begins, begins(store.folder()));
+            assertEquals(begins, begins(store.directory()));
 
             own.ahead = Duration.ofDays(4);
             keeper.look(only.fabric().view(), keyring);
-            assertTrue(begins(store.folder()).isAfter(Instant.now()), "one that is over admits nobody");
+            assertTrue(begins(store.directory()).isAfter(Instant.now()), "one that is over admits nobody");
         }
     }
 

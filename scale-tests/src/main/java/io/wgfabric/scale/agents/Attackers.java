@@ -75,7 +75,7 @@ public final class Attackers {
             attempt(() -> client.call("PUT", self + "/reach", Map.of("endpoints", moved), Void.class));
             attempt(() -> client.call("POST", self + "/rotate", null, Void.class));
             attempt(() -> client.call("POST", "/v1/tokens", Map.of("role", "mgmt"), Void.class));
-            attempt(() -> streams.add(client.open("/v1/watch")));
+            attempt(() -> streams.add(client.openStream("/v1/watch")));
         }
     }
 
@@ -99,7 +99,7 @@ public final class Attackers {
         try {
             attempt.run();
         } catch (ControlException | IOException e) {
-            if (!(e instanceof ControlException refused && refused.isRefusal())) {
+            if (!(e instanceof ControlException refused && refused.isRejection())) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
             }
         }

@@ -135,7 +135,7 @@ final class Fleet implements AutoCloseable {
                 client.call("PUT", path, body, Void.class);
                 return;
             } catch (ControlException e) {
-                if (e.isRefusal() || System.nanoTime() > deadline) {
+                if (e.isRejection() || System.nanoTime() > deadline) {
                     throw e;
                 }
             }

@@ -118,7 +118,7 @@ public record JoinedNode(
                         JoinResponse.class,
                         request.request().text());
             } catch (ControlException e) {
-                if (e.isRefusal() || tries == MAX_TRIES) {
+                if (e.isRejection() || tries == MAX_TRIES) {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);

@@ -76,7 +76,7 @@ interface FailoverClient {
                     client.call("POST", "/v1/join", request, JoinResponse.class, id.text());
                     return;
                 } catch (ControlException e) {
-                    if (e.isRefusal()) {
+                    if (e.isRejection()) {
                         throw e;
                     }
                 }

@@ -115,11 +115,11 @@ final class JoinRace {
                         .call("POST", "/v1/join", request, JoinResponse.class);
                 return new Finish(audited, answer.node().id().text(), unknown);
             } catch (ControlException e) {
-                if (e.isRefusal()) {
+                if (e.isRejection()) {
                     return new Finish(audited, e.slug(), unknown);
                 }
                 assertTrue(System.nanoTime() < deadline, "nobody decides: " + e.getMessage());
-                unknown += e.isWithoutEffect() ? 0 : 1;
+                unknown += e.hadNoEffect() ? 0 : 1;
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }

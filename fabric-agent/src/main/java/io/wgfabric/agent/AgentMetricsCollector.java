@@ -1,0 +1,71 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.core.wire.BuildVersion;
+import java.io.IOException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the node's Prometheus metrics from the agent's existing state. Not thread-safe. */
+final class AgentMetricsCollector {
+    private final NodeStore store;
+    private final String backend;
+    private final NetmapReceiver receiver;
+    private final StatusReporter reporter;
+    private final Supplier<WireGuardKeys> keys;
+    private final Supplier<@Nullable ActualNetwork> interfaces;
+    private final TrafficCounter traffic = new TrafficCounter();
+    private PublicKey mainKey;
+    private long rotations;
+
+    /** @param interfaces supplies the last observed interface state, or null before the first reconcile pass */
+    AgentMetricsCollector(
+            NodeStore store,
+            String backend,
+            NetmapReceiver receiver,
+            StatusReporter reporter,
+            Supplier<WireGuardKeys> keys,
+            Supplier<@Nullable ActualNetwork> interfaces) {
+        this.store = store;
+        this.backend = backend;
+        this.receiver = receiver;
+        this.reporter = reporter;
+        this.keys = keys;
+        this.interfaces = interfaces;
+        mainKey = keys.get().main().publicKey();
+    }
+
+    NodeMetrics collect() throws IOException {
+        ReconcileStatus status = reporter.status();
+        boolean quarantined = receiver.isQuarantined();
+        ActualNetwork actual = interfaces.get();
+        return new NodeMetrics(
+                BuildVersion.text(),
+                backend,
+                quarantined,
+                quarantined ? PeerStats.NONE : status.stats(),
+                actual == null ? TrafficCounter.ByteTotals.NONE : traffic.update(actual),
+                status.applied(),
+                store.netmapModifiedAt().orElse(null),
+                reporter.lastContact(),
+                store.certificate().getNotAfter().toInstant(),
+                receiver.rejectedCount(),
+                countRotations(),
+                receiver.streamCount(),
+                status.observedAt());
+    }
+
+    /**
+     * Returns the number of key rotations since the agent started. Each rotation changes the main key once and takes
+     * longer than the collection interval, so none is missed.
+     */
+    private long countRotations() {
+        PublicKey current = keys.get().main().publicKey();
+        if (!current.equals(mainKey)) {
+            mainKey = current;
+            rotations++;
+        }
+        return rotations;
+    }
+}

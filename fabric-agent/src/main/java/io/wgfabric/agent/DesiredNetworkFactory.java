@@ -1,0 +1,329 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.names.NameServer;
+import io.wgfabric.agent.paths.Candidate;
+import io.wgfabric.agent.paths.Echo;
+import io.wgfabric.agent.paths.Path;
+import io.wgfabric.agent.paths.Paths;
+import io.wgfabric.agent.paths.Signals;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPlane;
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredPeer;
+import io.wgfabric.agent.wireguard.Forwarding;
+import io.wgfabric.agent.wireguard.PacketFilter;
+import io.wgfabric.agent.wireguard.PlaneKey;
+import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.access.FilterRule;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.state.TenantHandler;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the desired state of this node's interfaces from the netmap and the node's keys. Has no side effects. */
+final class DesiredNetworkFactory {
+    private DesiredNetworkFactory() {}
+
+    /**
+     * The local inputs to the desired state, in addition to the netmap and the node's keys.
+     *
+     * @param paths the path to every other node
+     * @param hub see {@link Paths#hub}
+     * @param mtu the interface MTU
+     * @param attached the subnets directly attached to other interfaces, which are never routed through a peer
+     * @param exit the exit node, or null for none
+     * @param psk looks up a pair's PSK, and returns null if it is unknown
+     */
+    record LocalContext(
+            Map<NodeId, Path> paths,
+            @Nullable NodeId hub,
+            int mtu,
+            Collection<Prefix> attached,
+            @Nullable NodeId exit,
+            Function<PeerPair, @Nullable PresharedKey> psk) {
+
+        boolean isAttached(Prefix route) {
+            return attached.stream().anyMatch(subnet -> subnet.contains(route));
+        }
+    }
+
+    /** Returns the desired state with every peer on its initial path. */
+    static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys) {
+        return of(netmap, self, keys, List.of());
+    }
+
+    /** @param attached see {@link LocalContext} */
+    static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
+        ActualNetwork absent = new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+        Paths paths = new Paths();
+        Map<NodeId, Path> initialPaths = paths.decide(netmap, self, absent, node -> Echo.NONE, Instant.EPOCH);
+        return of(
+                netmap,
+                self,
+                keys,
+                new LocalContext(initialPaths, paths.hub(), netmap.mtu(), attached, null, pair -> null));
+    }
+
+    /**
+     * Returns the desired state of the interfaces.
+     *
+     * @param self this node's entry in the netmap
+     */
+    static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
+        boolean spare = preparesSpare(self) || netmap.members().stream().anyMatch(Member::usesSpare);
+        Map<NodeId, Set<Prefix>> allowedIps = allowedIpsByPeer(netmap, self, context);
+        List<Prefix> routed = new ArrayList<>(netmap.pools());
+        routed.addAll(routesViaHub(netmap, self, context));
+        netmap.devices().stream()
+                .filter(device -> !self.id().equals(device.gateway()))
+                .forEach(device -> routed.addAll(withoutAttached(routes(device), context)));
+        List<DesiredPeer> peers = new ArrayList<>();
+        for (Member member : netmap.members()) {
+            Path path = context.paths().get(member.id());
+            if (path != null) {
+                routed.addAll(routesVia(member, path, context));
+            }
+            Path.Direct direct = path instanceof Path.Relayed relayed ? relayed.attempt() : (Path.Direct) path;
+            if (direct != null) {
+                Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
+                peers.add(peer(self, member, direct, allowed, slot -> psk(self, member, slot, keys, context.psk())));
+            }
+        }
+        return new DesiredNetwork(
+                self.addresses(),
+                routed,
+                context.mtu(),
+                slotKey(self, keys, InterfaceSlot.MAIN),
+                spare ? slotKey(self, keys, InterfaceSlot.SPARE) : null,
+                peers);
+    }
+
+    /**
+     * Returns the allowed IPs of each peer: its own addresses and subnet routes if it is direct, plus those of the
+     * nodes and devices that it forwards for. A spoke's hub also gets the pools and the subnet routes of other spokes.
+     */
+    private static Map<NodeId, Set<Prefix>> allowedIpsByPeer(Netmap netmap, Member self, LocalContext context) {
+        Map<NodeId, Set<Prefix>> allowedIps = new HashMap<>();
+        if (context.hub() != null) {
+            Set<Prefix> prefixes = allowedIps.computeIfAbsent(context.hub(), id -> new TreeSet<>());
+            prefixes.addAll(netmap.pools());
+            prefixes.addAll(routesViaHub(netmap, self, context));
+        }
+        for (Member member : netmap.members()) {
+            Path path = context.paths().get(member.id());
+            if (path == null) {
+                continue;
+            }
+            NodeId nextHop = path instanceof Path.Relayed relayed ? relayed.via() : member.id();
+            Set<Prefix> prefixes = allowedIps.computeIfAbsent(nextHop, id -> new TreeSet<>());
+            prefixes.addAll(routesVia(member, path, context));
+            if (context.hub() == null || member.isHub()) {
+                member.addresses().forEach(address -> prefixes.add(address.toPrefix()));
+            }
+        }
+        for (Member device : netmap.devices()) {
+            NodeId gateway = device.gateway();
+            Path path = gateway == null ? null : context.paths().get(gateway);
+            if (path != null) {
+                Set<Prefix> prefixes = allowedIps.computeIfAbsent(
+                        path instanceof Path.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
+                device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
+                prefixes.addAll(withoutAttached(routes(device), context));
+            }
+        }
+        return allowedIps;
+    }
+
+    private static List<Prefix> withoutAttached(List<Prefix> networks, LocalContext context) {
+        return networks.stream().filter(network -> !context.isAttached(network)).toList();
+    }
+
+    /**
+     * Returns the subnet routes that are reached through a node. The default route is included only for the selected
+     * exit node, and only on a direct path, because a relay has its own default route.
+     */
+    private static List<Prefix> routesVia(Member member, Path path, LocalContext context) {
+        boolean useAsExit = member.id().equals(context.exit()) && path instanceof Path.Direct;
+        return routes(member).stream()
+                .filter(route -> route.length() == 0 ? useAsExit : !context.isAttached(route))
+                .toList();
+    }
+
+    /** Returns the subnet routes of nodes that are not in a spoke's netmap, excluding the spoke's own subnets. */
+    private static List<Prefix> routesViaHub(Netmap netmap, Member self, LocalContext context) {
+        return netmap.routesViaHubs().stream()
+                .filter(route -> !routes(self).contains(route) && !context.isAttached(route))
+                .toList();
+    }
+
+    /** Returns the forwarding configuration of this node, for relaying and for its subnet routes. */
+    static Forwarding.Duty forwarding(Netmap netmap, Member self) {
+        boolean relays = Paths.forwards(self) || self.isGateway();
+        List<Prefix> relayedRoutes = netmap.members().stream()
+                .filter(member -> relays && !member.id().equals(self.id()))
+                .flatMap(member -> routes(member).stream())
+                .filter(network -> network.length() > 0)
+                .toList();
+        return new Forwarding.Duty(relays, netmap.pools(), routes(self), relayedRoutes);
+    }
+
+    /** Returns the inbound traffic that the access policy allows to this node, or null if all traffic is allowed. */
+    static PacketFilter.@Nullable Scope filterScope(Netmap netmap, Member self) {
+        List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
+        if (rules == null) {
+            return null;
+        }
+        List<Prefix> transit = new ArrayList<>(netmap.pools());
+        transit.addAll(netmap.routesViaHubs());
+        netmap.members().stream()
+                .filter(member -> !member.id().equals(self.id()))
+                .flatMap(member -> routes(member).stream())
+                .filter(network -> network.length() > 0)
+                .forEach(transit::add);
+        List<Prefix> subnets = new ArrayList<>(routes(self));
+        subnets.removeIf(network -> network.length() == 0);
+        GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
+        if (gateways != null) {
+            netmap.devices().forEach(device -> subnets.addAll(device.prefixes()));
+        }
+        return new PacketFilter.Scope(
+                rules,
+                self.addresses(),
+                subnets,
+                self.isHub() ? transit : List.of(),
+                self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
+                Set.of(Signals.PORT, NameServer.PORT),
+                gateways == null ? List.of() : gateways.addresses(),
+                belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
+    }
+
+    /** Returns whether the node belongs to a tenant. Such a node does not even reply to pings from another tenant. */
+    private static boolean belongsToTenant(Member self) {
+        return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantHandler.TAG_PREFIX));
+    }
+
+    private static List<Prefix> hubsAndManagers(Netmap netmap) {
+        return netmap.members().stream()
+                .filter(member -> member.isHub() || member.role() == Role.MGMT)
+                .flatMap(member -> member.addresses().stream())
+                .map(Address::toPrefix)
+                .toList();
+    }
+
+    /** Returns whether the node advertises a default route. */
+    static boolean isExitNode(Member member) {
+        return routes(member).stream().anyMatch(network -> network.length() == 0);
+    }
+
+    static List<Prefix> routes(Member member) {
+        return member.routes() == null ? List.of() : member.routes();
+    }
+
+    /**
+     * Returns the key and port of a slot. The phase that installs a new key starts once all online nodes have left the
+     * slot; offline nodes catch up later.
+     */
+    private static PlaneKey slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+        KeyRotation.Phase switchPhase =
+                slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
+        return new PlaneKey(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
+    }
+
+    /**
+     * Returns the private key to configure on a slot, normally the published one. The spare slot gets its next key
+     * before publication, because no peer uses it yet. The main slot does not: changing its key ends its sessions, and
+     * if the rotation were then aborted, peers would move back to sessions that still look alive to them.
+     */
+    private static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+        PrivateKey next = keys.next(slot);
+        if (next == null) {
+            return keys.current(slot);
+        }
+        boolean published = self.keys().key(slot).equals(next.publicKey());
+        boolean slotUnused = slot == InterfaceSlot.SPARE && phase(self) == KeyRotation.Phase.REKEY_SPARE;
+        return published || slotUnused ? next : keys.current(slot);
+    }
+
+    static KeyRotation.Phase rekeyPhase(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? KeyRotation.Phase.REKEY_MAIN : KeyRotation.Phase.REKEY_SPARE;
+    }
+
+    static KeyRotation.@Nullable Phase phase(Member self) {
+        return self.rotation() == null ? null : self.rotation().phase();
+    }
+
+    /**
+     * Returns whether the netmap lists a key that this node does not have, with no rotation in progress to replace it.
+     */
+    static boolean isMissingKeys(Member self, WireGuardKeys keys) {
+        return self.rotation() == null
+                && !keys.allPublic()
+                        .containsAll(Set.of(self.keys().main(), self.keys().spare()));
+    }
+
+    /**
+     * Returns whether the node is preparing its spare slot. A rotating node sets it up before peers learn the key, so
+     * that their first handshake succeeds.
+     */
+    private static boolean preparesSpare(Member self) {
+        KeyRotation.Phase phase = phase(self);
+        return phase == KeyRotation.Phase.REKEY_SPARE || phase == KeyRotation.Phase.READY;
+    }
+
+    /**
+     * Returns a pair's PSK on a slot, or null if it is not known yet. An unpublished key has no generation yet and
+     * therefore no PSK.
+     */
+    private static @Nullable PresharedKey psk(
+            Member self,
+            Member member,
+            InterfaceSlot slot,
+            WireGuardKeys keys,
+            Function<PeerPair, @Nullable PresharedKey> pskLookup) {
+        PeerPair pair = PresharedKeyCache.pair(self, member, slot);
+        if (pair.generation() == 0) {
+            return PresharedKey.NONE;
+        }
+        return key(self, keys, slot).publicKey().equals(pair.own()) ? pskLookup.apply(pair) : null;
+    }
+
+    private static DesiredPeer peer(
+            Member self,
+            Member member,
+            Path.Direct path,
+            Set<Prefix> allowed,
+            Function<InterfaceSlot, @Nullable PresharedKey> psk) {
+        boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || preparesSpare(self);
+        Candidate candidate = path.candidate();
+        return new DesiredPeer(
+                member.id().text(),
+                allowed,
+                member.keys().main(),
+                pairUsesSpare ? member.keys().spare() : null,
+                self.isOnSpare() || member.isOnSpare() ? ActualNetwork.SPARE : ActualNetwork.MAIN,
+                path.initiator(),
+                candidate == null ? null : candidate.main(),
+                candidate == null ? null : candidate.spare(),
+                path.keepaliveSeconds(),
+                psk.apply(InterfaceSlot.MAIN),
+                psk.apply(InterfaceSlot.SPARE));
+    }
+}

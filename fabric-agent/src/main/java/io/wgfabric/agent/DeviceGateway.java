@@ -1,0 +1,314 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.Change;
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.DesiredPeer;
+import io.wgfabric.agent.wireguard.PlaneKey;
+import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.Reconciler;
+import io.wgfabric.agent.wireguard.Tunnel;
+import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
+import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.DeviceReport;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the WireGuard interface for devices while this node is a gateway. All gateways share one key and have a peer
+ * entry for every device, so a device can connect to any of them. Each gateway has routes only to the devices assigned
+ * to it. Confined to the reconcile thread unless a method states otherwise.
+ */
+final class DeviceGateway {
+    /** The key file, which lets a gateway start while no manager is reachable. */
+    static final String FILE = "gateway.json";
+
+    private static final Logger LOGGER = System.getLogger(DeviceGateway.class.getName());
+    private static final int KEEPALIVE_SECONDS = 25;
+
+    /** A handshake younger than this may not have been reported to the managers yet. */
+    private static final Duration REPORT_LAG = Duration.ofSeconds(5);
+
+    /** The last reported handshake of a device and the sequence number of that report. */
+    private record LastReport(@Nullable Instant handshake, long sequence) {}
+
+    private final NodeStore store;
+    private final NodeStore.Identity identity;
+    private final AtomicReference<@Nullable GatewayKeys> fetched = new AtomicReference<>();
+    private volatile Runnable keysListener = () -> {};
+    private volatile boolean missingKeys;
+    private volatile Map<NodeId, Endpoint> dialTargets = Map.of();
+    private volatile Map<NodeId, ActualPeer> connectedDevices = Map.of();
+    private Set<NodeId> dialed = Set.of();
+    private @Nullable GatewayKeys keys;
+    private @Nullable Tunnel tunnel;
+    private String lastError = "";
+
+    /** This field and the next are confined to the reporter thread. */
+    private final Map<NodeId, LastReport> lastReports = new HashMap<>();
+
+    private long sequence;
+
+    DeviceGateway(NodeStore store, NodeStore.Identity identity) {
+        this.store = store;
+        this.identity = identity;
+        try {
+            keys = store.read(FILE, GatewayKeys.class);
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "no keys for devices are stored: {0}", e.getMessage());
+        }
+    }
+
+    private interface IoAction {
+        void run() throws IOException;
+    }
+
+    /** Runs an action and logs a failure once, so that it does not disrupt the mesh. */
+    private void runLoggingErrors(IoAction action) {
+        try {
+            action.run();
+        } catch (IOException | TunnelException e) {
+            String message = "this gateway does not serve devices: " + e.getMessage();
+            LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
+            lastError = message;
+        }
+    }
+
+    /**
+     * Removes the peer entries that the netmap no longer allows, before the packet filter drops their rules. Also
+     * removes the entry of a device that is about to be dialed, so that it is recreated.
+     */
+    void removeStalePeers(Netmap netmap, Member self) {
+        GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
+        GatewayKeys currentKeys = keys;
+        if (currentKeys == null) {
+            return;
+        }
+        if (gateways == null || !matches(gateways, currentKeys)) {
+            runLoggingErrors(this::tearDown);
+            return;
+        }
+        Map<NodeId, Endpoint> targets = dialTargets;
+        runLoggingErrors(() -> {
+            Map<PublicKey, ActualPeer> toRemove =
+                    new HashMap<>(tunnel(currentKeys).read().main().peers());
+            for (Member device : netmap.devices()) {
+                // WireGuard does not initiate a handshake while it has a session, even if the device has moved to
+                // another gateway.
+                boolean redial = targets.containsKey(device.id()) && !dialed.contains(device.id());
+                toRemove.computeIfPresent(
+                        device.keys().main(), (key, entry) -> redial && !hasUnreportedHandshake(entry) ? entry : null);
+            }
+            tunnel(currentKeys)
+                    .apply(toRemove.keySet().stream()
+                            .<Change>map(key -> new Change.RemovePeer(ActualNetwork.MAIN, key))
+                            .toList());
+            dialed = targets.keySet();
+        });
+    }
+
+    private static boolean hasUnreportedHandshake(ActualPeer entry) {
+        Instant handshake = entry.lastHandshake();
+        return handshake != null && handshake.plus(REPORT_LAG).isAfter(Instant.now());
+    }
+
+    /** Reconciles the device interface with the netmap, for the devices whose keys are available. */
+    void reconcile(Netmap netmap, Member self, int mtu, LocalNetworkMonitor networks) {
+        GatewaySettings gateways = netmap.gateways();
+        if (gateways == null || !self.isGateway() || !networks.hasHostInterface()) {
+            missingKeys = false;
+            return;
+        }
+        runLoggingErrors(() -> {
+            GatewayKeys fetchedKeys = fetched.getAndSet(null);
+            if (fetchedKeys != null && matches(gateways, fetchedKeys) && !fetchedKeys.equals(keys)) {
+                store.write(FILE, fetchedKeys);
+                keys = fetchedKeys;
+            }
+            GatewayKeys currentKeys = keys;
+            if (currentKeys == null) {
+                missingKeys = true;
+                return;
+            }
+            DesiredNetwork desired = networks.restrictToSupported(desired(netmap, self, gateways, currentKeys, mtu));
+            missingKeys = desired.peers().size() < netmap.devices().size() || currentKeys.port() != gateways.port();
+            ActualNetwork actual = tunnel(currentKeys).read();
+            tunnel(currentKeys)
+                    .apply(Reconciler.reconcile(desired, actual, Instant.now()).changes());
+            Map<NodeId, ActualPeer> connected = new HashMap<>();
+            for (Member device : netmap.devices()) {
+                ActualPeer entry = actual.main().peers().get(device.keys().main());
+                if (entry != null && entry.lastHandshake() != null && entry.endpoint() != null) {
+                    connected.put(device.id(), entry);
+                }
+            }
+            connectedDevices = connected;
+            lastError = "";
+        });
+    }
+
+    /** Returns the desired state of the device interface. Devices whose PSK is not known yet are omitted. */
+    private DesiredNetwork desired(
+            Netmap netmap, Member self, GatewaySettings gateways, GatewayKeys currentKeys, int mtu) {
+        Map<NodeId, PresharedKey> psks = new HashMap<>();
+        for (DeviceKey item : currentKeys.devices()) {
+            Bytes key = item.presharedKey();
+            psks.put(item.device(), key == null ? PresharedKey.NONE : PresharedKey.of(key.toArray()));
+        }
+        List<Prefix> routed = new ArrayList<>();
+        List<DesiredPeer> peers = new ArrayList<>();
+        for (Member device : netmap.devices()) {
+            if (self.id().equals(device.gateway())) {
+                routed.addAll(device.prefixes());
+            }
+            PresharedKey key = psks.get(device.id());
+            Endpoint dialEndpoint = dialed.contains(device.id()) ? dialTargets.get(device.id()) : null;
+            if (key != null) {
+                peers.add(new DesiredPeer(
+                        device.id().text(),
+                        Set.copyOf(device.prefixes()),
+                        device.keys().main(),
+                        null,
+                        ActualNetwork.MAIN,
+                        dialEndpoint != null,
+                        dialEndpoint,
+                        null,
+                        KEEPALIVE_SECONDS,
+                        key,
+                        null));
+            }
+        }
+        // A route needs a source address of the same address family.
+        List<Address> addresses = new ArrayList<>(gateways.addresses());
+        self.addresses().stream()
+                .filter(own -> gateways.addresses().stream().noneMatch(item -> item.isV4() == own.isV4()))
+                .forEach(addresses::add);
+        return new DesiredNetwork(
+                addresses, routed, mtu, new PlaneKey(privateKey(currentKeys), gateways.port()), null, peers);
+    }
+
+    private static PrivateKey privateKey(GatewayKeys keys) {
+        return PrivateKey.of(keys.privateKey().toArray());
+    }
+
+    private static boolean matches(GatewaySettings gateways, GatewayKeys keys) {
+        return privateKey(keys).publicKey().equals(gateways.key());
+    }
+
+    private Tunnel tunnel(GatewayKeys currentKeys) {
+        if (tunnel == null) {
+            tunnel = Tunnels.openForDevices(
+                    String.valueOf(identity.interfaceName()),
+                    Set.of(privateKey(currentKeys).publicKey()));
+        }
+        return tunnel;
+    }
+
+    /** Deletes the device interface and its keys, and returns all UDP ports that this node's WireGuard has used. */
+    Set<Integer> tearDown() throws IOException {
+        Set<Integer> ports = new TreeSet<>(List.of(identity.mainPort(), identity.sparePort()));
+        GatewayKeys currentKeys = keys;
+        if (currentKeys != null) {
+            ports.add(currentKeys.port());
+            tunnel(currentKeys).tearDown();
+            release();
+            store.delete(FILE);
+            keys = null;
+            connectedDevices = Map.of();
+        }
+        return ports;
+    }
+
+    /** Stops monitoring the device interface and leaves it up. */
+    void release() {
+        if (tunnel != null) {
+            tunnel.release();
+            tunnel = null;
+        }
+    }
+
+    /** Returns whether keys must be fetched from a manager. Thread-safe. */
+    boolean isMissingKeys() {
+        return missingKeys;
+    }
+
+    /** Stores the keys fetched from a manager for the next pass. Thread-safe. */
+    void setKeys(GatewayKeys newKeys) {
+        fetched.set(newKeys);
+        keysListener.run();
+    }
+
+    /** Sets the listener that runs when keys arrive from a manager. */
+    void onKeys(Runnable listener) {
+        keysListener = listener;
+    }
+
+    /** Sets the devices with which this gateway initiates a handshake. Thread-safe. */
+    void setDialTargets(List<HeartbeatResponse.DeviceEndpoint> devices) {
+        dialTargets = devices.stream()
+                .collect(Collectors.toMap(
+                        HeartbeatResponse.DeviceEndpoint::device,
+                        HeartbeatResponse.DeviceEndpoint::endpoint,
+                        (first, second) -> first));
+    }
+
+    /**
+     * Returns the device reports for the next heartbeat: new handshakes first, then the least recently reported. Called
+     * on the reporter thread.
+     */
+    List<DeviceReport> report() {
+        Map<NodeId, ActualPeer> connected = connectedDevices;
+        lastReports.entrySet().removeIf(device -> {
+            ActualPeer entry = connected.get(device.getKey());
+            return entry == null
+                    || !Objects.equals(entry.lastHandshake(), device.getValue().handshake());
+        });
+        List<Map.Entry<NodeId, ActualPeer>> due = connected.entrySet().stream()
+                .sorted(Comparator.comparingLong(device -> lastReports
+                        .getOrDefault(device.getKey(), new LastReport(null, 0))
+                        .sequence()))
+                .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
+                .toList();
+        List<DeviceReport> reports = new ArrayList<>();
+        for (Map.Entry<NodeId, ActualPeer> device : due) {
+            ActualPeer entry = device.getValue();
+            lastReports.put(device.getKey(), new LastReport(entry.lastHandshake(), ++sequence));
+            reports.add(new DeviceReport(
+                    device.getKey(),
+                    Objects.requireNonNull(entry.endpoint()),
+                    Duration.between(entry.lastHandshake(), Instant.now()).toMillis(),
+                    entry.receivedBytes(),
+                    entry.sentBytes()));
+        }
+        return reports;
+    }
+}

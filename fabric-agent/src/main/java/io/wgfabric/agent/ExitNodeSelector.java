@@ -1,0 +1,101 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.util.Set;
+
+/** Selects the exit node of this host. Only the host's local administrator can change it. */
+public final class ExitNodeSelector {
+    private ExitNodeSelector() {}
+
+    /**
+     * Uses a node as this host's default route. The setting persists across restarts.
+     *
+     * @param nameOrId the name or ID of the exit node
+     * @throws IOException if the node is not an exit node or this node cannot use it
+     */
+    public static Member select(NodeStore store, String nameOrId) throws IOException {
+        NodeStore.Identity identity = store.identity();
+        if (identity.role() == Role.MGMT || identity.interfaceName() == null) {
+            throw new IOException(
+                    "a manager is asked from the network below, and answers by it: only a peer uses an exit node");
+        }
+        Netmap netmap = LocalStatus.netmap(store, identity);
+        Member exit = netmap.members().stream()
+                .filter(member -> member.id().text().equals(nameOrId)
+                        || member.name().toString().equals(nameOrId))
+                .findFirst()
+                .orElseThrow(() -> new IOException("this node knows no node of that name or id"));
+        requireUsable(netmap, identity.node(), exit);
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
+        apply(store, identity);
+        return exit;
+    }
+
+    static void requireUsable(Netmap netmap, NodeId self, Member exit) throws IOException {
+        if (exit.id().equals(self)) {
+            throw new IOException("a node is no exit node of its own");
+        }
+        if (!DesiredNetworkFactory.isExitNode(exit)) {
+            throw new IOException(
+                    "node " + exit.name() + " is no exit node: 'fabric peer offer 0.0.0.0/0,::/0' on it offers"
+                            + " that, and an operator approves it with 'fabric node routes'");
+        }
+        boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
+        if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
+            throw new IOException("node " + exit.name() + " is reached through a hub alone, and an exit node has to be"
+                    + " reached directly: choose a hub");
+        }
+    }
+
+    /**
+     * Stops using an exit node. The host's own default route is in effect when this method returns.
+     *
+     * @throws TunnelException if the routing rules cannot be changed
+     */
+    public static void clear(NodeStore store) throws IOException {
+        NodeStore.Identity identity = store.identity();
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
+        String interfaceName = identity.interfaceName();
+        try {
+            apply(store, identity);
+        } catch (IOException e) {
+            // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
+            // rules.
+            if (interfaceName != null) {
+                Tunnels.open(interfaceName, store.keys().allPublic())
+                        .keep(Ways.none(Set.of(identity.mainPort(), identity.sparePort())));
+            }
+        }
+    }
+
+    /**
+     * Applies the selection, whether or not the agent is running. A running agent detects the change and configures the
+     * exit node's peer entry.
+     */
+    private static void apply(NodeStore store, NodeStore.Identity identity) throws IOException {
+        String interfaceName = identity.interfaceName();
+        if (interfaceName == null) {
+            return;
+        }
+        Netmap netmap = LocalStatus.netmap(store, identity);
+        Member self = netmap.member(identity.node())
+                .orElseThrow(() -> new IOException("this node is not in its own configuration"));
+        RouteConfigFactory routing = new RouteConfigFactory(store);
+        LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
+        networks.refresh(netmap.pools());
+        routing.resolve(netmap.managerApis());
+        routing.loadExitNode(self);
+        DesiredNetwork desired =
+                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, store.keys(), networks.attached()));
+        Tunnels.open(interfaceName, store.keys().allPublic())
+                .keep(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
+    }
+}

@@ -1,0 +1,76 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.wire.Heartbeat;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts a node's heartbeats and suppresses redundant ones while the node is idle. As long as the open watch stream
+ * proves liveness, the node sends a heartbeat only when its status changes, and once every
+ * {@link PresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ */
+final class HeartbeatSuppressor {
+    private static final long IDLE_PERIOD =
+            PresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(PresenceTracker.HEARTBEAT_INTERVAL);
+
+    /** The number of heartbeats so far, including skipped ones. */
+    private int count;
+
+    /** The number of heartbeats skipped since the last one was sent. */
+    private int skipped;
+
+    /** The status in the last heartbeat, or null unless the response allowed idle mode. */
+    private @Nullable Heartbeat lastStatus;
+
+    private long stream;
+
+    /**
+     * Skips the heartbeat that is due if it is redundant, and returns whether it was skipped.
+     *
+     * @param openStream the number of the open watch stream, or 0 if there is none
+     * @param status supplies the heartbeat fields whose changes must be reported immediately
+     */
+    boolean trySkip(long openStream, Supplier<Heartbeat> status) {
+        if (lastStatus == null
+                || openStream != stream
+                || skipped + 1 >= IDLE_PERIOD
+                || !lastStatus.equals(status.get())) {
+            return false;
+        }
+        count++;
+        skipped++;
+        return true;
+    }
+
+    /** Returns whether this heartbeat, or one skipped just before it, is the first of a period. */
+    boolean isPeriodStart(int period) {
+        return count % period <= skipped;
+    }
+
+    /** Returns whether this heartbeat, or one skipped just before it, is the last of a period. */
+    boolean isPeriodEnd(int period) {
+        return (count + 1) % period <= skipped;
+    }
+
+    /** Records that a heartbeat is being sent, which ends idle mode. */
+    void recordSent() {
+        count++;
+        skipped = 0;
+        lastStatus = null;
+    }
+
+    /** Enters idle mode, which lasts while the given stream stays open and the status is unchanged. */
+    void enterIdle(long openStream, Heartbeat status) {
+        stream = openStream;
+        lastStatus = openStream == 0 ? null : status;
+    }
+
+    boolean isIdle() {
+        return lastStatus != null;
+    }
+
+    int count() {
+        return count;
+    }
+}

@@ -1,0 +1,64 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.netmap.Netmap;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
+record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
+    /** The maximum age of a snapshot from which a manager reports a node's observed endpoint. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(2);
+
+    /** Returns a peer's endpoint on the main interface, if it has a live session. */
+    Optional<Endpoint> endpointOf(NodeId node, Instant now) {
+        return netmap.member(node)
+                .map(member -> actual.main().peers().get(member.keys().main()))
+                .filter(entry -> entry.isLive(now))
+                .map(ActualPeer::endpoint);
+    }
+
+    /** Returns whether a peer's endpoint may have changed since the snapshot was taken. */
+    boolean isStaleFor(NodeId node, Instant now) {
+        boolean roams = netmap.member(node)
+                .map(member -> member.endpoints().reflexive() != null)
+                .orElse(true);
+        return (roams || endpointOf(node, now).isEmpty())
+                && takenAt.plus(MAX_AGE).isBefore(now);
+    }
+
+    /** Returns the observed source address of each manager. */
+    Map<NodeId, Address> managerAddresses() {
+        Map<NodeId, Address> addresses = new TreeMap<>();
+        for (Netmap.Member member : netmap.members()) {
+            ActualPeer peer = member.api() == null
+                    ? null
+                    : actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN));
+            if (peer != null && peer.endpoint() != null) {
+                addresses.put(member.id(), peer.endpoint().address());
+            }
+        }
+        return addresses;
+    }
+
+    /** Returns one overlay address for each peer with a live session. */
+    List<Address> connectedPeers() {
+        return netmap.members().stream()
+                .filter(member -> Stream.of(
+                                actual.main().peers().get(member.keys().key(InterfaceSlot.MAIN)),
+                                actual.spare().peers().get(member.keys().key(InterfaceSlot.SPARE)))
+                        .anyMatch(peer -> peer != null && peer.isLive(takenAt)))
+                .flatMap(member -> member.addresses().stream().limit(1))
+                .toList();
+    }
+}

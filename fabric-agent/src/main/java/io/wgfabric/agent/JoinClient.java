@@ -1,0 +1,304 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.JoinToken;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins a node to a cluster. All local preconditions are checked before the token is used, and a rejected join leaves
+ * no files behind. An interrupted join is retried with the same request ID, so it does not consume the token twice.
+ */
+public final class JoinClient {
+    private static final Logger LOGGER = System.getLogger(JoinClient.class.getName());
+
+    /**
+     * The options for joining a cluster.
+     *
+     * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
+     * @param sparePort the UDP port of the spare interface
+     * @param advertise the address at which other nodes reach this node, or null to detect it
+     * @param services the service addresses of a joining manager, or null for a peer
+     * @param managers {@code HOST:PORT} of managers to try before those in the token
+     */
+    public record JoinOptions(
+            String token,
+            Role role,
+            NodeName name,
+            @Nullable String interfaceName,
+            int mainPort,
+            int sparePort,
+            @Nullable String advertise,
+            @Nullable ManagerServices services,
+            List<String> managers) {
+        /** Creates options that use only the managers listed in the token. */
+        public JoinOptions(
+                String token,
+                Role role,
+                NodeName name,
+                @Nullable String interfaceName,
+                int mainPort,
+                int sparePort,
+                @Nullable String advertise,
+                @Nullable ManagerServices services) {
+            this(token, role, name, interfaceName, mainPort, sparePort, advertise, services, List.of());
+        }
+
+        @Override
+        public String toString() {
+            return "Join.Plan[" + name + "]";
+        }
+    }
+
+    private JoinClient() {}
+
+    /**
+     * Joins the cluster and stores the node's identity. Does not bring up the interface.
+     *
+     * @throws ControlException if the cluster rejects the join or is unreachable
+     * @throws IOException if the data directory cannot be written or already belongs to a joined node
+     * @throws TunnelException if WireGuard is unavailable on this host
+     */
+    public static JoinResponse join(NodeStore store, JoinOptions options) throws IOException {
+        return join(store, options, HostNetworks.attached(), null);
+    }
+
+    /**
+     * Joins the cluster, waiting indefinitely for a manager to become reachable.
+     *
+     * @param onWait periodically receives a message that lists the managers being tried
+     */
+    public static JoinResponse join(NodeStore store, JoinOptions options, Consumer<String> onWait) throws IOException {
+        return join(store, options, HostNetworks.attached(), onWait);
+    }
+
+    static JoinResponse join(
+            NodeStore store,
+            JoinOptions options,
+            List<HostNetworks.AttachedAddress> attached,
+            @Nullable Consumer<String> onWait)
+            throws IOException {
+        if (store.hasJoined()) {
+            throw new IOException("a node has joined from " + store.directory() + " already; "
+                    + (options.role() == Role.PEER
+                            ? "run it with 'fabric peer run', or 'fabric peer leave' first"
+                            : "remove it from the cluster with 'fabric node remove', and choose another --data"));
+        }
+        JoinToken token = parseToken(options);
+        if (options.interfaceName() != null) {
+            requireNoOverlap(token, attached, Tunnels.interfaceNames(options.interfaceName()));
+            Tunnels.requireRoom(options.interfaceName());
+            UdpPorts.requireFreeWireGuard(options.mainPort(), options.sparePort());
+        }
+        RequestId recordedId = null;
+        try {
+            RequestId request = store.beginJoin(sha256(options.token()));
+            recordedId = NodeAdmission.deriveRequestId(
+                    request, store.pendingTlsKeys().getPublic());
+            JoinResponse response = requestJoin(store, options, token, request, onWait);
+            LOGGER.log(
+                    Level.INFO,
+                    "joined as {0} ({1}), request {2}",
+                    options.name(),
+                    response.node().id(),
+                    recordedId);
+            return response;
+        } catch (ControlException e) {
+            // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes
+            // the join.
+            if (e.hadNoEffect()) {
+                erase(store);
+            }
+            throw recordedId == null ? e : e.withRequestId(recordedId);
+        } catch (IOException e) {
+            if (!store.isJoining()) {
+                erase(store);
+            }
+            throw e;
+        }
+    }
+
+    /** Erases the data directory. A failure is only logged, so that it does not mask the join error. */
+    private static void erase(NodeStore store) {
+        try {
+            store.erase();
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "what the join left in {0} stays: {1}", store.directory(), e.getMessage());
+        }
+    }
+
+    /**
+     * Fails if a pool in the token overlaps with an attached subnet. The running agent warns about pools added after
+     * the token was issued.
+     */
+    private static void requireNoOverlap(
+            JoinToken token, List<HostNetworks.AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<HostNetworks.PoolOverlap> overlaps = HostNetworks.overlaps(token.pools(), attached, overlayInterfaces);
+        if (!overlaps.isEmpty()) {
+            throw new ControlException(
+                    409,
+                    "pool-overlap",
+                    overlaps.get(0).text() + ", and one would hide the other; the token is not used: take that network"
+                            + " off this host, or choose another --pool for the cluster");
+        }
+    }
+
+    private static JoinToken parseToken(JoinOptions options) {
+        JoinToken token;
+        try {
+            token = JoinToken.parseUnverified(options.token());
+        } catch (CryptoException e) {
+            throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
+        }
+        if (token.managers().isEmpty()) {
+            throw new ControlException(
+                    400,
+                    Reason.TOKEN_MALFORMED.slug(),
+                    "this token names no manager; it is for the application that made it");
+        }
+        if (token.role() != options.role()) {
+            String command = token.role() == Role.MGMT ? "fabric server join" : "fabric peer join";
+            throw new ControlException(
+                    403,
+                    Reason.TOKEN_WRONG_ROLE.slug(),
+                    "this token admits a node of role " + token.role().text() + "; use it with '" + command + "'");
+        }
+        return token;
+    }
+
+    private static JoinResponse requestJoin(
+            NodeStore store, JoinOptions options, JoinToken token, RequestId request, @Nullable Consumer<String> onWait)
+            throws IOException {
+        InstantSource clock = InstantSource.system();
+        PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), clock);
+        List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
+                .distinct()
+                .toList();
+        ControlClient client = new ControlClient(TlsContexts.context(trust), managers, null);
+        KeyPair tls = store.pendingTlsKeys();
+        List<Address> addresses = UnderlayAddresses.discover(options.advertise(), managers);
+        JoinResponse response = sendWithRetry(
+                client,
+                new JoinRequest(
+                        request,
+                        options.token(),
+                        options.role(),
+                        options.name(),
+                        store.publicKeys(),
+                        new NodeEndpoints(addresses, options.mainPort(), options.sparePort()),
+                        options.services(),
+                        Certificates.createCsr(tls)),
+                onWait);
+        TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
+        store.completeJoin(
+                new NodeStore.Identity(
+                        response.cluster(),
+                        response.node().id(),
+                        response.node().name(),
+                        options.role(),
+                        managers,
+                        options.interfaceName(),
+                        options.mainPort(),
+                        options.sparePort(),
+                        options.advertise()),
+                tls.getPrivate(),
+                response.certificate(),
+                trustBundle,
+                response.signedNetmap());
+        return response;
+    }
+
+    /**
+     * Sends the join request, and retries if the caller wants to wait for a manager. All attempts share one request ID,
+     * so a lost response does not consume the token twice.
+     */
+    private static JoinResponse sendWithRetry(
+            ControlClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
+        LogBackoff backoff = null;
+        while (true) {
+            try {
+                return client.callWithLongRetry(
+                        "POST",
+                        "/v1/join",
+                        request,
+                        JoinResponse.class,
+                        request.request().text());
+            } catch (ControlException e) {
+                if (onWait == null || !e.isTransient()) {
+                    throw e;
+                }
+                if (backoff == null || backoff.isDue(System.nanoTime())) {
+                    onWait.accept("waiting for a manager at " + String.join(", ", client.managers())
+                            + "; if managers are elsewhere now, stop this and add --manager HOST");
+                }
+                backoff = backoff == null ? new LogBackoff(System.nanoTime()) : backoff;
+                ControlClient.sleepBeforeRetry();
+            }
+        }
+    }
+
+    /**
+     * Verifies the join response against the CA pin and returns the trust bundle. The TLS handshake has already checked
+     * the server against that pin.
+     */
+    private static TrustBundle verifyResponse(
+            NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
+        X509Certificate pinned = trust.pinnedCa();
+        if (pinned == null || !response.cluster().equals(token.cluster())) {
+            throw new ControlException(403, "untrusted", "the manager's answer is not of the token's cluster");
+        }
+        SignedNetmap netmap = response.signedNetmap();
+        if (netmap == null && !response.node().isPending()) {
+            throw new ControlException(403, "untrusted", "the manager's answer has no configuration");
+        }
+        try {
+            TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
+            if (netmap != null) {
+                VerifiedNetmap verified =
+                        new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);
+                if (!verified.netmap().isFor(response.node().id())) {
+                    throw new CryptoException("the manager's answer has another node's configuration");
+                }
+                store.cacheVerified(netmap, verified);
+            }
+            return trustBundle;
+        } catch (CryptoException e) {
+            throw new ControlException(403, "untrusted", String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Returns the hash that identifies a retry with the same token, so that the token itself is never stored. */
+    private static String sha256(String text) {
+        return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).hex();
+    }
+}

@@ -1,0 +1,52 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import java.net.ProxySelector;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.cert.CertificateFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.bouncycastle.math.ec.rfc8032.Ed25519;
+
+/**
+ * A background thread that initializes the libraries that the agent is about to use. In a freshly started JVM, their
+ * initialization takes longer than their first use. It does no work that the agent would not do anyway.
+ */
+public final class LibraryPreloader extends Thread {
+    private final boolean joining;
+
+    /** @param joining whether a request to a manager precedes the tunnel setup */
+    public LibraryPreloader(boolean joining) {
+        super("fabric-preload");
+        this.joining = joining;
+        setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+        // Creating the first logger makes the JVM open every JAR.
+        System.getLogger(LibraryPreloader.class.getName()).isLoggable(System.Logger.Level.INFO);
+        try {
+            KeyFactory.getInstance("EC");
+            Ed25519.precompute();
+            if (joining) {
+                SSLContext tls = SSLContext.getInstance("TLSv1.3");
+                tls.init(null, new TrustManager[0], null);
+                tls.createSSLEngine();
+                ProxySelector.getDefault();
+                RecordCodec.warmUp(JoinRequest.class);
+                RecordCodec.warmUp(JoinResponse.class);
+            }
+            RecordCodec.warmUp(Netmap.class);
+            RecordCodec.warmUp(NetmapDelta.class);
+            CertificateFactory.getInstance("X.509");
+        } catch (GeneralSecurityException e) {
+            // Ignored: the code that needs the algorithm reports the error.
+        }
+    }
+}

@@ -1,0 +1,234 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapGapException;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.wire.ProblemType;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives netmaps and this node's membership status from the managers. Updated only by the watch thread; readable from
+ * any thread.
+ */
+final class NetmapReceiver implements AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(NetmapReceiver.class.getName());
+
+    private final NodeId node;
+    private final VerifiedNetmapStore netmapStore;
+    private final ControlClient client;
+    private final CertificateRenewer renewer;
+    private final Runnable onChange;
+    private final WatchClient watch;
+
+    private volatile @Nullable Netmap netmap;
+    private volatile @Nullable String removalReason;
+    private volatile @Nullable String quarantineReason;
+    private volatile boolean awaitingApproval;
+    private volatile Runnable onStream = () -> {};
+
+    /** @param onChange called when the netmap changes, or the node is quarantined or removed */
+    NetmapReceiver(
+            NodeId node,
+            VerifiedNetmapStore netmapStore,
+            ControlClient client,
+            CertificateRenewer renewer,
+            Runnable onChange) {
+        this.node = node;
+        this.netmapStore = netmapStore;
+        this.client = client;
+        this.renewer = renewer;
+        this.onChange = onChange;
+        watch = new WatchClient(client, new WatchListener());
+    }
+
+    /**
+     * Restores the stored netmap before the watch starts. The managers in that netmap are tried after the preferred
+     * ones, which may be wrong or no longer exist.
+     */
+    void restore(SignedNetmap stored, List<String> preferredManagers) {
+        try {
+            NetmapVerifier.RestoreResult result = netmapStore.restore(stored);
+            if (result.error() != null) {
+                LOGGER.log(
+                        Level.WARNING,
+                        "of the stored configuration only what is before its damage is used: {0}",
+                        result.error());
+            }
+            Netmap restored = result.verified().netmap();
+            netmap = restored;
+            Set<String> managers = new LinkedHashSet<>(preferredManagers);
+            managers.addAll(restored.managerApis());
+            client.setManagers(List.copyOf(managers));
+            client.setOverlayAddresses(restored.managerOverlayApis());
+        } catch (CryptoException e) {
+            LOGGER.log(Level.ERROR, "the stored configuration is not used, waiting for a manager: {0}", e.getMessage());
+        }
+    }
+
+    void start() {
+        watch.start();
+    }
+
+    /** Reopens the watch on a new connection, after the client certificate or an address has changed. */
+    void reopen() {
+        watch.reopen();
+    }
+
+    @Override
+    public void close() {
+        watch.close();
+    }
+
+    /** Returns the current netmap, or null if none has been received. */
+    @Nullable Netmap netmap() {
+        return netmap;
+    }
+
+    /** Returns this node's entry in the current netmap, or null if there is none. */
+    Netmap.@Nullable Member self() {
+        Netmap current = netmap;
+        return current == null ? null : current.member(node).orElse(null);
+    }
+
+    /** Returns the last verified netmap, or null if there is none. */
+    @Nullable VerifiedNetmap verified() {
+        return netmapStore.current();
+    }
+
+    /** Returns the number of netmaps rejected since this process started. */
+    long rejectedCount() {
+        return netmapStore.rejectedCount();
+    }
+
+    /** Returns the number of watch streams opened since this process started. */
+    long streamCount() {
+        return watch.streamCount();
+    }
+
+    /** Returns the number of the open watch stream, starting at 1, or 0 if none is open. */
+    long currentStream() {
+        return watch.currentStream();
+    }
+
+    /** Sets the listener that runs when a watch stream opens. */
+    void onStream(Runnable listener) {
+        onStream = listener;
+    }
+
+    /** Returns whether this node is quarantined and must keep its tunnels down. */
+    boolean isQuarantined() {
+        return quarantineReason != null;
+    }
+
+    /** Returns the reason for the quarantine, or null if this node is not quarantined. */
+    @Nullable String quarantineReason() {
+        return quarantineReason;
+    }
+
+    /** Returns the reason why this node was removed, or null while it is a member. */
+    @Nullable String removalReason() {
+        return removalReason;
+    }
+
+    /** An operation that verifies and stores a netmap. */
+    private interface NetmapUpdate {
+        Netmap apply() throws IOException;
+    }
+
+    /** Makes a verified netmap the current one, if it contains this node. */
+    private void accept(Netmap received) {
+        if (received.member(node).isEmpty()) {
+            return;
+        }
+        netmap = received;
+        if (awaitingApproval) {
+            LOGGER.log(Level.INFO, "this node was approved");
+            awaitingApproval = false;
+        }
+        quarantineReason = null;
+        client.setManagers(received.managerApis());
+        client.setOverlayAddresses(received.managerOverlayApis());
+        onChange.run();
+    }
+
+    private final class WatchListener implements WatchClient.Listener {
+        @Override
+        public String query() {
+            return netmapStore.watchQuery(isQuarantined() || awaitingApproval);
+        }
+
+        @Override
+        public void onOpen() {
+            onStream.run();
+        }
+
+        @Override
+        public boolean onNetmap(SignedNetmap signed) {
+            return tryApply(() -> netmapStore.accept(signed));
+        }
+
+        @Override
+        public boolean onDelta(String line) {
+            return tryApply(() -> netmapStore.acceptDelta(line)) && !netmapStore.needsFull();
+        }
+
+        /** Applies an update and returns whether this manager's stream is still usable. */
+        private boolean tryApply(NetmapUpdate update) {
+            try {
+                accept(update.apply());
+                return true;
+            } catch (NetmapGapException e) {
+                LOGGER.log(Level.INFO, "asking for the whole configuration: {0}", e.getMessage());
+            } catch (CryptoException e) {
+                LOGGER.log(Level.WARNING, "refused a configuration and keep the one I have: {0}", e.getMessage());
+                client.demoteStreamManager();
+            } catch (IOException e) {
+                LOGGER.log(Level.ERROR, e.getMessage());
+            }
+            return false;
+        }
+
+        @Override
+        public void onPending(String message) {
+            if (!awaitingApproval) {
+                LOGGER.log(Level.WARNING, "{0}; this agent goes on by itself once that is done", message);
+                awaitingApproval = true;
+            }
+        }
+
+        @Override
+        public boolean onRejected(String slug, String message, StateVersion asOf) {
+            if (asOf.isBefore(netmapStore.latestVersion())) {
+                LOGGER.log(
+                        Level.INFO,
+                        "a manager at {0} does not know this node, which has seen {1}: {2}",
+                        asOf,
+                        netmapStore.latestVersion(),
+                        message);
+                return false;
+            }
+            if (slug.equals(ProblemType.NODE_REMOVED.slug())) {
+                removalReason = message;
+                onChange.run();
+            } else if (slug.equals(ProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
+                LOGGER.log(Level.WARNING, "this node is quarantined, its interfaces go down: {0}", message);
+                quarantineReason = message;
+                onChange.run();
+            } else if (slug.equals(ProblemType.CERTIFICATE_EXPIRED.slug())) {
+                renewer.markExpired();
+            }
+            return slug.equals(ProblemType.NODE_QUARANTINED.slug());
+        }
+    }
+}

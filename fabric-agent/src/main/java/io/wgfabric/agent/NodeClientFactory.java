@@ -1,0 +1,63 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+
+/** Creates manager API clients that authenticate with the node's certificate. */
+public final class NodeClientFactory {
+    private NodeClientFactory() {}
+
+    /** Returns a client for the managers in the stored netmap, falling back to those recorded when the node joined. */
+    public static ControlClient of(NodeStore store) throws IOException {
+        NodeStore.Identity identity = store.identity();
+        ControlClient client = of(store, identity.managers());
+        try {
+            SignedNetmap stored = store.netmap().orElse(SignedNetmap.of(""));
+            Netmap netmap = new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system())
+                    .restore(stored)
+                    .verified()
+                    .netmap();
+            client.setManagers(netmap.managerApis());
+            client.setOverlayAddresses(netmap.managerOverlayApis());
+        } catch (CryptoException e) {
+            // Fall back to the managers recorded at join time.
+            return client;
+        }
+        return client;
+    }
+
+    /** @param managers {@code HOST:PORT} of each manager to try */
+    public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
+        ReloadableKeyManager keyManager = keyManager(store);
+        ClusterTrustManager trust = trustManager(store);
+        return new ControlClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);
+    }
+
+    /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */
+    static SSLContext tlsContext(NodeStore store) throws IOException {
+        return TlsContexts.context(keyManager(store), trustManager(store));
+    }
+
+    private static ReloadableKeyManager keyManager(NodeStore store) throws IOException {
+        return new ReloadableKeyManager(store.tlsKey(), store.certificate(), store.trustBundle());
+    }
+
+    /** Returns a trust manager that accepts only managers of the node's cluster. */
+    public static ClusterTrustManager trustManager(NodeStore store) throws IOException {
+        return new ClusterTrustManager(
+                store::trustedCas,
+                store.identity().cluster(),
+                node -> node.role() == Role.MGMT,
+                InstantSource.system());
+    }
+}

@@ -1,0 +1,60 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.PairReport;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Selects the peer reports for each heartbeat, to keep it small. It includes changed peers, plus a round-robin share of
+ * all peers in case a manager missed a report. Managers extrapolate handshake ages between reports. Not thread-safe.
+ */
+final class PeerReportSampler {
+    /** The number of heartbeats over which every peer is reported once, unless there are too many peers. */
+    static final int HEARTBEATS_PER_CYCLE = 4;
+
+    private Map<NodeId, PairReport> reported = new HashMap<>();
+    private int cursor;
+
+    /**
+     * @param all all reports, in a stable order
+     * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
+     */
+    List<PairReport> next(List<PairReport> all, boolean afterIdle) {
+        int size = all.size();
+        int from = size == 0 ? 0 : cursor % size;
+        List<PairReport> rotated = new ArrayList<>(all);
+        Collections.rotate(rotated, -from);
+        int batchSize = afterIdle ? size : (size + HEARTBEATS_PER_CYCLE - 1) / HEARTBEATS_PER_CYCLE;
+        List<PairReport> selected = new ArrayList<>(rotated.subList(0, batchSize));
+        rotated.subList(batchSize, size).stream().filter(this::hasChanged).forEach(selected::add);
+        if (selected.size() > Heartbeat.MAX_PAIRS) {
+            // Too many changes to fit. Fall back to pure round-robin, so that no peer is starved.
+            batchSize = Heartbeat.MAX_PAIRS;
+            selected = rotated.subList(0, batchSize);
+        }
+        cursor = from + batchSize;
+        Map<NodeId, PairReport> updated = new HashMap<>();
+        all.stream().filter(pair -> !hasChanged(pair)).forEach(pair -> updated.put(pair.other(), pair));
+        selected.forEach(pair -> updated.put(pair.other(), pair));
+        reported = updated;
+        return selected;
+    }
+
+    /** Returns whether a peer's path has changed or it has completed a handshake since the last report. */
+    private boolean hasChanged(PairReport report) {
+        PairReport previous = reported.get(report.other());
+        if (previous == null) {
+            return true;
+        }
+        Long previousAge = previous.handshakeSeconds();
+        Long age = report.handshakeSeconds();
+        return !Objects.equals(previous.via(), report.via())
+                || (previousAge == null ? age != null : age == null || age < previousAge);
+    }
+}

@@ -1,0 +1,194 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the PSKs for this node's peers. It fetches missing keys from a manager, persists them before use so that a
+ * restart needs no manager, and evicts keys that are no longer needed.
+ *
+ * <p>One thread calls {@link #sync} and another fetches the keys. Any thread may read.
+ */
+final class PresharedKeyCache {
+    private static final Logger LOGGER = System.getLogger(PresharedKeyCache.class.getName());
+
+    private final NodeStore store;
+    private final ControlClient client;
+    private final NodeId self;
+    private final ScheduledExecutorService executor;
+    private final Runnable onNewKeys;
+
+    private volatile Map<PeerPair, PresharedKey> cached;
+    private volatile Set<PeerPair> needed = Set.of();
+    private StateVersion syncedVersion = StateVersion.NONE;
+    /** This field and the next are confined to the reporter thread. */
+    private Duration retryDelay = WatchClient.MIN_BACKOFF;
+
+    private boolean retryScheduled;
+
+    /** @param onNewKeys called when new keys arrive */
+    PresharedKeyCache(
+            NodeStore store, ControlClient client, NodeId self, ScheduledExecutorService executor, Runnable onNewKeys) {
+        this.store = store;
+        this.client = client;
+        this.self = self;
+        this.executor = executor;
+        this.onNewKeys = onNewKeys;
+        cached = load(store);
+    }
+
+    private static Map<PeerPair, PresharedKey> load(NodeStore store) {
+        try {
+            return store.presharedKeys();
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "the stored pre-shared keys are asked for again: {0}", e.getMessage());
+            return Map.of();
+        }
+    }
+
+    /** Returns the pair formed by two nodes' published keys on a slot. Its generation is 0 if it uses no PSK. */
+    static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
+        return new PeerPair(
+                Math.min(self.keys().generation(slot), other.keys().generation(slot)),
+                self.keys().key(slot),
+                other.id(),
+                other.keys().key(slot));
+    }
+
+    /** Returns a pair's PSK, or null if it has not been fetched yet. */
+    @Nullable PresharedKey get(PeerPair pair) {
+        return cached.get(pair);
+    }
+
+    /** Fetches any missing keys that the netmap requires. Does nothing if the netmap version is unchanged. */
+    void sync(Netmap netmap, Member member) throws IOException {
+        if (netmap.stateVersion().equals(syncedVersion)) {
+            return;
+        }
+        needed = needed(netmap, member);
+        if (!needed.containsAll(cached.keySet())) {
+            update(Map.of());
+        }
+        syncedVersion = netmap.stateVersion();
+        if (!missing().isEmpty()) {
+            executor.execute(this::fetch);
+        }
+    }
+
+    /**
+     * Returns the pairs that need a PSK. Includes pairs that currently have no peer entry, because they may need one
+     * while no manager is reachable.
+     */
+    static Set<PeerPair> needed(Netmap netmap, Member self) {
+        Set<PeerPair> pairs = new LinkedHashSet<>();
+        for (Member other : netmap.agents()) {
+            boolean bothSpokes = netmap.isHubAndSpoke() && !self.isHub() && !other.isHub();
+            if (other.id().equals(self.id()) || bothSpokes) {
+                continue;
+            }
+            for (InterfaceSlot slot : hasPublishedSpareKey(self) || hasPublishedSpareKey(other)
+                    ? InterfaceSlot.values()
+                    : new InterfaceSlot[] {InterfaceSlot.MAIN}) {
+                PeerPair pair = pair(self, other, slot);
+                if (pair.generation() != 0) {
+                    pairs.add(pair);
+                }
+            }
+        }
+        return pairs;
+    }
+
+    /**
+     * Returns whether a node's new spare key is published. The PSKs are fetched between its publication and its first
+     * use.
+     */
+    private static boolean hasPublishedSpareKey(Member member) {
+        return member.usesSpare() || DesiredNetworkFactory.phase(member) == KeyRotation.Phase.READY;
+    }
+
+    private List<PeerPair> missing() {
+        Map<PeerPair, PresharedKey> current = cached;
+        return needed.stream().filter(pair -> !current.containsKey(pair)).toList();
+    }
+
+    private void fetch() {
+        try {
+            List<PeerPair> missing = missing();
+            for (int from = 0; from < missing.size(); from += Limits.MAX_PSKS_PER_REQUEST) {
+                fetch(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
+            }
+        } catch (ControlException e) {
+            LOGGER.log(Level.DEBUG, "pre-shared keys are not known yet: {0}", e.getMessage());
+        } catch (RuntimeException | IOException e) {
+            LOGGER.log(Level.WARNING, "pre-shared keys could not be taken in: {0}", e.getMessage());
+        }
+        if (missing().isEmpty()) {
+            retryDelay = WatchClient.MIN_BACKOFF;
+        } else if (!retryScheduled) {
+            retryScheduled = true;
+            // Add jitter, because all nodes in the mesh may be retrying at once.
+            long nanos = retryDelay.toNanos() / 2 + ThreadLocalRandom.current().nextLong(retryDelay.toNanos());
+            retryDelay = WatchClient.nextBackoff(retryDelay, WatchClient.MAX_BACKOFF);
+            ScheduledFuture<?> unused = executor.schedule(this::retry, nanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void retry() {
+        retryScheduled = false;
+        fetch();
+    }
+
+    private void fetch(List<PeerPair> pairs) throws IOException {
+        PresharedKeyResponse response = client.call(
+                "POST",
+                "/v1/nodes/" + self + "/preshared-keys",
+                new PresharedKeyRequest(pairs),
+                PresharedKeyResponse.class,
+                PresenceTracker.HEARTBEAT_INTERVAL);
+        Map<PeerPair, PresharedKey> fetched = new HashMap<>();
+        for (PresharedKeyResponse.IssuedKey entry : response.keys()) {
+            if (pairs.contains(entry.pair())) {
+                fetched.put(entry.pair(), PresharedKey.of(entry.key().toArray()));
+            }
+        }
+        if (!fetched.isEmpty()) {
+            update(fetched);
+            onNewKeys.run();
+        }
+    }
+
+    /** Adds the fetched keys and evicts unneeded ones. The keys are persisted before use. */
+    private synchronized void update(Map<PeerPair, PresharedKey> fetched) throws IOException {
+        Map<PeerPair, PresharedKey> next = new HashMap<>(cached);
+        next.putAll(fetched);
+        next.keySet().retainAll(needed);
+        if (!next.equals(cached)) {
+            store.savePresharedKeys(next);
+            cached = Map.copyOf(next);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.wgfabric.agent;
+
+import java.time.Duration;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Schedules the agent's next reconcile pass: immediately after a change, soon while changes are pending, and less often
+ * on an overloaded host. Confined to the reconcile thread, except for {@link #wake} and {@link #onLinkChange}.
+ */
+final class ReconcileScheduler {
+    /** The interval between passes while there is no netmap. With a netmap, the path selector sets the interval. */
+    static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
+
+    /** The delay after a system error. */
+    static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+    /** The minimum delay while changes are pending. */
+    private static final Duration MIN_POLL_DELAY = Duration.ofMillis(60);
+
+    /** The maximum delay while changes are pending. Without progress, the delay grows by 50% on each pass. */
+    private static final Duration MAX_POLL_DELAY = Duration.ofSeconds(1);
+
+    /**
+     * The delay after a slow pass, as a multiple of its duration. Without it, many busy agents on one host would starve
+     * the managers and WireGuard of CPU.
+     */
+    private static final int THROTTLE_FACTOR = 8;
+
+    /** The lower factor used while other nodes are waiting for pending changes or an unfinished rotation. */
+    private static final int URGENT_THROTTLE_FACTOR = 2;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private boolean pending;
+    private boolean linkEventPending;
+
+    private Duration pollDelay = MIN_POLL_DELAY;
+    private Duration lastPassDuration = Duration.ZERO;
+    private long passStartNanos = System.nanoTime();
+    private boolean urgent;
+
+    /** Triggers a pass immediately, after the netmap, a key or a path has changed. */
+    void wake() {
+        lock.lock();
+        try {
+            pending = true;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Triggers a pass within one second, after the host's links, addresses or rules have changed. */
+    void onLinkChange() {
+        lock.lock();
+        try {
+            linkEventPending = true;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Records the start of a pass. */
+    void startPass() {
+        passStartNanos = System.nanoTime();
+        urgent = false;
+    }
+
+    /** Sleeps during a pass without counting the time toward its duration. */
+    void sleep(Duration duration) {
+        long deadline = System.nanoTime() + duration.toNanos();
+        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
+            LockSupport.parkNanos(remaining);
+        }
+        passStartNanos += duration.toNanos();
+    }
+
+    /** Records that other nodes are waiting for this node's pending changes. */
+    void markUrgent() {
+        urgent = true;
+    }
+
+    /** Resets the poll delay after the interfaces have converged. */
+    void resetBackoff() {
+        pollDelay = MIN_POLL_DELAY;
+    }
+
+    /**
+     * Returns the next delay while changes are pending.
+     *
+     * @param progressed whether there was progress since the last pass
+     */
+    Duration nextPollDelay(boolean progressed) {
+        pollDelay = progressed ? MIN_POLL_DELAY : min(pollDelay.multipliedBy(3).dividedBy(2), MAX_POLL_DELAY);
+        return pollDelay;
+    }
+
+    /**
+     * Waits until a pass is triggered or the given delay elapses. The delay is extended after slow passes.
+     *
+     * <p>The agent's own changes also raise link events, which costs one extra pass. A program that competes for an
+     * interface causes at most one pass per second.
+     *
+     * @throws InterruptedException if the thread is being stopped
+     */
+    void await(Duration requested) throws InterruptedException {
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - passStartNanos);
+        Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
+        lastPassDuration = elapsed;
+        long deadline = System.nanoTime() + delay.toNanos();
+        long linkDeadline = System.nanoTime() + RETRY_DELAY.toNanos();
+        lock.lock();
+        try {
+            long remaining = delay.toNanos();
+            while (!pending && remaining > 0) {
+                long unused = changed.awaitNanos(
+                        linkEventPending ? Math.min(remaining, linkDeadline - System.nanoTime()) : remaining);
+                remaining = (linkEventPending && linkDeadline < deadline ? linkDeadline : deadline) - System.nanoTime();
+            }
+            pending = false;
+            linkEventPending = false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Returns the delay after a pass, extended if the last two passes were slow. A single slow pass, such as the first
+     * one that creates the interface, does not indicate overload.
+     */
+    static Duration throttle(Duration requested, Duration elapsed, Duration previousElapsed, boolean urgent) {
+        int factor = urgent ? URGENT_THROTTLE_FACTOR : THROTTLE_FACTOR;
+        Duration minDelay = min(min(elapsed, previousElapsed).multipliedBy(factor), RESYNC_INTERVAL);
+        return requested.compareTo(minDelay) < 0 ? minDelay : requested;
+    }
+
+    static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+}

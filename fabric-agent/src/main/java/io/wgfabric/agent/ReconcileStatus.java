@@ -1,0 +1,41 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.Plan;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The result of a reconcile pass, held in one value so that readers never mix two passes.
+ *
+ * @param applied the version of the last reconciled netmap
+ * @param converged the latest version at which every peer was on its desired interface slot
+ * @param awaited the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
+ * @param observedAt when the statistics were read
+ */
+record ReconcileStatus(
+        StateVersion applied, StateVersion converged, List<NodeId> awaited, PeerStats stats, Instant observedAt) {
+    static final ReconcileStatus NONE =
+            new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
+
+    /** Returns the status after the plan for the given netmap version has been applied. */
+    ReconcileStatus after(StateVersion version, Plan plan, PeerStats newStats, Instant time) {
+        boolean reportAwaited = plan.changes().isEmpty() && plan.awaited().size() <= Heartbeat.MAX_AWAITED;
+        return new ReconcileStatus(
+                version,
+                plan.settles() ? version : converged,
+                reportAwaited ? plan.awaited().stream().map(NodeId::new).toList() : List.of(),
+                newStats,
+                time);
+    }
+
+    /** Returns whether no progress has been made since the given status. */
+    boolean hasSameProgress(ReconcileStatus previous) {
+        return applied.equals(previous.applied)
+                && converged.equals(previous.converged)
+                && awaited.equals(previous.awaited)
+                && stats.livePeers() == previous.stats.livePeers();
+    }
+}

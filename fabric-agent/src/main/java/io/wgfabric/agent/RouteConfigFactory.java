@@ -1,0 +1,161 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.GatewaySettings;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the policy routing configuration, which sends packets into the overlay, around it, or through the locally
+ * selected exit node. Traffic to managers stays on the underlay, so that the agent can reach them while the overlay or
+ * the exit node is down. Used by the reconcile thread, except that another thread resolves host names.
+ */
+final class RouteConfigFactory {
+    private static final Logger LOGGER = System.getLogger(RouteConfigFactory.class.getName());
+
+    private final NodeStore store;
+    private final Map<String, Set<Endpoint>> resolved = new ConcurrentHashMap<>();
+
+    private @Nullable NodeId exitNode;
+    private String lastWarning = "";
+
+    RouteConfigFactory(NodeStore store) {
+        this.store = store;
+    }
+
+    /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
+    @Nullable NodeId loadExitNode(Member self) {
+        try {
+            exitNode = store.hostSettings()
+                    .exitNode()
+                    .map(HostSettingsStore.ExitNodeSetting::node)
+                    .orElse(null);
+            if (exitNode != null && DesiredNetworkFactory.isExitNode(self)) {
+                warnOnce("this node leads others to the internet, so it uses no exit node itself");
+                exitNode = null;
+            }
+        } catch (IOException e) {
+            warnOnce("the exit node: " + e.getMessage());
+        }
+        return exitNode;
+    }
+
+    /**
+     * Returns the policy routing configuration for this host.
+     *
+     * @param desired the desired state of the interfaces
+     * @param physicalNetworks the subnets attached to non-tunnel interfaces
+     * @param managers {@code HOST:PORT} of each manager
+     */
+    Ways create(
+            Netmap netmap,
+            Member self,
+            DesiredNetwork desired,
+            Set<Prefix> physicalNetworks,
+            Collection<String> managers) {
+        Set<Integer> ports = new TreeSet<>(ports(self));
+        GatewaySettings gateways = netmap.gateways();
+        if (gateways != null && self.isGateway()) {
+            ports.add(gateways.port());
+        }
+        Stream<Prefix> deviceRoutes = netmap.devices().stream()
+                .filter(device -> self.id().equals(device.gateway()))
+                .flatMap(device -> DesiredNetworkFactory.routes(device).stream());
+        List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
+                .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
+                .toList();
+        return new Ways(
+                desired.addresses(),
+                netmap.pools(),
+                remoteSubnets,
+                DesiredNetworkFactory.routes(self).stream()
+                        .filter(network -> network.length() > 0)
+                        .toList(),
+                physicalNetworks,
+                ports,
+                self.api() == null ? Set.of() : Set.of(port(self.api())),
+                managerEndpoints(netmap, self, managers),
+                exitNode != null);
+    }
+
+    /** Returns the UDP source ports of this node's WireGuard interfaces. */
+    static Set<Integer> ports(Member self) {
+        return Set.of(
+                self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));
+    }
+
+    /** Returns the managers' API endpoints: the given ones, plus those on the managers' other addresses. */
+    private Set<Endpoint> managerEndpoints(Netmap netmap, Member self, Collection<String> managers) {
+        Set<Endpoint> endpoints = new TreeSet<>();
+        for (String manager : managers) {
+            endpoints.addAll(parseLiteral(manager).map(Set::of).orElse(resolved.getOrDefault(manager, Set.of())));
+        }
+        for (Member member : netmap.members()) {
+            if (member.role() == Role.MGMT && member.api() != null) {
+                int port = port(member.api());
+                member.endpoints().addresses().forEach(address -> endpoints.add(new Endpoint(address, port)));
+            }
+        }
+        endpoints.removeIf(endpoint -> self.endpoints().addresses().contains(endpoint.address()));
+        return endpoints;
+    }
+
+    /** Resolves the managers' host names. Blocks; a name that fails to resolve keeps its previous addresses. */
+    void resolve(Collection<String> managers) {
+        resolved.keySet().retainAll(managers);
+        for (String manager : managers) {
+            if (parseLiteral(manager).isEmpty()) {
+                try {
+                    Set<Endpoint> endpoints = new TreeSet<>();
+                    String host = manager.substring(0, manager.lastIndexOf(':'));
+                    for (InetAddress address : InetAddress.getAllByName(host)) {
+                        endpoints.add(new Endpoint(Address.of(address), port(manager)));
+                    }
+                    resolved.put(manager, endpoints);
+                } catch (UnknownHostException e) {
+                    LOGGER.log(Level.DEBUG, "no address of manager {0} is known now", manager);
+                }
+            }
+        }
+    }
+
+    private static Optional<Endpoint> parseLiteral(String manager) {
+        try {
+            return Optional.of(Endpoint.parse(manager));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    static int port(String hostAndPort) {
+        return Integer.parseInt(hostAndPort.substring(hostAndPort.lastIndexOf(':') + 1));
+    }
+
+    private void warnOnce(String message) {
+        if (!message.equals(lastWarning)) {
+            LOGGER.log(Level.WARNING, message);
+            lastWarning = message;
+        }
+    }
+}

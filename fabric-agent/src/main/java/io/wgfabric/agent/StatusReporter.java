@@ -1,0 +1,518 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.nat.Stun;
+import io.wgfabric.agent.nat.StunClient;
+import io.wgfabric.agent.wireguard.SiteLines;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.manager.FailoverPlanner;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.PairReport;
+import io.wgfabric.core.wire.ProblemType;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends this node's heartbeats, convergence status, new keys and endpoints to the managers. All requests run on the
+ * reporter thread. The reconcile thread calls {@link #report} and {@link #publishKey}, which never block.
+ */
+final class StatusReporter {
+    private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
+
+    private static final String HEARTBEAT_PATH = "/v1/heartbeat";
+
+    /** The heartbeat interval while this node's endpoints are still being discovered. */
+    private static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
+
+    /** How long after startup a node uses the discovery interval if no manager has observed its endpoint. */
+    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
+
+    /**
+     * Every nth heartbeat also goes to a secondary manager, because the watched manager may be compromised and
+     * misreport this node's state.
+     */
+    private static final int SECONDARY_PERIOD = 3;
+
+    /** The number of heartbeats (30 minutes) after which a different secondary manager is used. */
+    private static final int SECONDARY_ROTATION_PERIOD = 360;
+
+    /**
+     * The heartbeat response timeout. It is short enough to fail over to another manager before the node is considered
+     * unresponsive.
+     */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
+
+    /** How long all managers must be unreachable before a warning is logged. */
+    private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
+
+    /** Every nth heartbeat rereads the attached subnets, even without a change notification. */
+    private static final int NETWORK_REFRESH_PERIOD = 3;
+
+    /**
+     * Every nth heartbeat checks for route leaks, and queries STUN if no manager has observed this node over WireGuard.
+     */
+    private static final int DIAGNOSTICS_PERIOD = 12;
+
+    private final NodeStore.Identity identity;
+    private final Supplier<String> backend;
+    private final ControlClient client;
+    private final NetmapReceiver receiver;
+    private final CertificateRenewer renewer;
+    private final LocalNetworkMonitor networks;
+    private final RouteConfigFactory routing;
+    private final DeviceGateway gateway;
+    private final Supplier<WireGuardKeys> keys;
+    private final ScheduledExecutorService executor;
+    private final InstantSource clock;
+    private final Instant startedAt;
+
+    /** Written only by the reconcile thread. */
+    private volatile ReconcileStatus status = ReconcileStatus.NONE;
+
+    /**
+     * The reason why the access policy is not fully enforced, or empty if it is. Written only by the reconcile thread.
+     */
+    private volatile String unfilteredReason = "";
+
+    /** The time of the last contact with a manager, or null if there was none. Written only by the reporter thread. */
+    private volatile @Nullable Instant lastContact;
+
+    /** Set by the reconcile thread and cleared by the reporter thread. */
+    private final AtomicBoolean publishing = new AtomicBoolean();
+
+    /** This field and all that follow are confined to the reporter thread. */
+    private final EndpointDiscovery discovery = new EndpointDiscovery();
+
+    private final PeerReportSampler sampler = new PeerReportSampler();
+    private final HeartbeatSuppressor suppressor = new HeartbeatSuppressor();
+
+    /**
+     * Whether heartbeats include per-peer reports. Cleared when a manager rejects a heartbeat as invalid, because older
+     * versions cannot parse them.
+     */
+    private boolean reportPeers = true;
+
+    private @Nullable LogBackoff cloneWarningBackoff;
+
+    /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
+    private @Nullable List<Address> addresses;
+
+    /** The assignment from the last heartbeat response. */
+    private HeartbeatResponse.@Nullable MonitoringAssignment duty;
+    /** Whether any manager has observed this node's endpoint over WireGuard. */
+    private boolean observedByManager;
+
+    private boolean warnedUnreachable;
+    private boolean heartbeatScheduled;
+
+    /**
+     * @param backend supplies the name of the WireGuard implementation
+     * @param keys supplies the node's current keys
+     * @param executor a single-threaded executor; shutting it down stops the reports
+     */
+    StatusReporter(
+            NodeStore.Identity identity,
+            Supplier<String> backend,
+            ControlClient client,
+            NetmapReceiver receiver,
+            CertificateRenewer renewer,
+            LocalNetworkMonitor networks,
+            RouteConfigFactory routing,
+            DeviceGateway gateway,
+            Supplier<WireGuardKeys> keys,
+            ScheduledExecutorService executor,
+            InstantSource clock) {
+        this.identity = identity;
+        this.backend = backend;
+        this.client = client;
+        this.receiver = receiver;
+        this.renewer = renewer;
+        this.networks = networks;
+        this.routing = routing;
+        this.gateway = gateway;
+        this.keys = keys;
+        this.executor = executor;
+        this.clock = clock;
+        startedAt = clock.instant();
+    }
+
+    void start() {
+        long period = PresenceTracker.HEARTBEAT_INTERVAL.toMillis();
+        ScheduledFuture<?> unused =
+                executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Ends idle mode immediately, because the new stream may go to a manager that has no recent heartbeat from this
+     * node.
+     */
+    void onStreamOpened() {
+        executor.execute(() -> {
+            if (suppressor.isIdle()) {
+                heartbeatNow();
+            }
+        });
+    }
+
+    ReconcileStatus status() {
+        return status;
+    }
+
+    /** Returns the time of the last contact with a manager, by heartbeat or watch stream, or null if there was none. */
+    @Nullable Instant lastContact() {
+        return lastContact;
+    }
+
+    /**
+     * Sets the status for the next heartbeat. Sends it immediately if a rotation is waiting for this node to converge,
+     * or if the gateway needs keys.
+     */
+    void report(ReconcileStatus current, boolean rotating) {
+        boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
+        StateVersion previous = status.applied();
+        status = current;
+        if (newlyConverged || (gateway.isMissingKeys() && !previous.equals(current.applied()))) {
+            executor.execute(this::heartbeatNow);
+        }
+    }
+
+    /**
+     * Reconnects and sends a heartbeat immediately after the address of this host or of a manager has changed. Existing
+     * connections are dead, and the managers need the new address.
+     */
+    void onAddressChange() {
+        executor.execute(() -> {
+            addresses = null;
+            client.reconnect();
+            receiver.reopen();
+            heartbeatNow();
+        });
+    }
+
+    /** @param reason the reason why the access policy is not fully enforced, or empty if it is */
+    void setUnfilteredReason(String reason) {
+        unfilteredReason = reason;
+    }
+
+    /**
+     * Sends a slot's new public key to the managers, unless a request is already in flight. The caller retries until
+     * the key is published.
+     */
+    void publishKey(InterfaceSlot slot, PublicKey key) {
+        if (publishing.compareAndSet(false, true)) {
+            executor.execute(() -> sendKey(slot, key));
+        }
+    }
+
+    private void sendKey(InterfaceSlot slot, PublicKey key) {
+        try {
+            client.call(
+                    "POST",
+                    "/v1/nodes/" + identity.node() + "/keys",
+                    new ApiRequests.PublishKeyRequest(slot, key),
+                    Void.class,
+                    UUID.randomUUID().toString());
+        } catch (ControlException e) {
+            LOGGER.log(Level.INFO, "the new key is not published yet: {0}", e.getMessage());
+        } finally {
+            publishing.set(false);
+        }
+    }
+
+    /** Logs once that no manager is reachable, ignoring brief outages such as a failover. */
+    private void warnIfUnreachable(ControlException failure) {
+        Instant last = lastContact == null ? startedAt : lastContact;
+        if (!warnedUnreachable
+                && !failure.isRejection()
+                && clock.instant().isAfter(last.plus(UNREACHABLE_WARNING_DELAY))) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "no manager answers, and this node goes on with the configuration that it has: {0}",
+                    failure.getMessage());
+            warnedUnreachable = true;
+        }
+    }
+
+    private void heartbeatNow() {
+        runHeartbeat(false);
+    }
+
+    /** @param periodic whether this is a periodic heartbeat, which may be skipped */
+    private void runHeartbeat(boolean periodic) {
+        if (executor.isShutdown() || receiver.removalReason() != null) {
+            return;
+        }
+        try {
+            if (renewer.renewIfDue()) {
+                receiver.reopen();
+            }
+            if (periodic && suppressor.trySkip(receiver.currentStream(), this::stableStatus)) {
+                lastContact = clock.instant();
+                return;
+            }
+            refreshHostState();
+            if (receiver.isQuarantined()) {
+                // Managers reject heartbeats from a quarantined node. The watch stream reports when the quarantine
+                // ends.
+                return;
+            }
+            rotateIfKeysMissing();
+            boolean stun = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
+            send();
+            reportEndpoints(stun);
+            if (gateway.isMissingKeys()) {
+                gateway.setKeys(client.call(
+                        "GET",
+                        "/v1/nodes/" + identity.node() + "/gateway-keys",
+                        null,
+                        GatewayKeys.class,
+                        RESPONSE_TIMEOUT));
+            }
+        } catch (ControlException e) {
+            LOGGER.log(Level.DEBUG, "heartbeat not heard: {0}", e.getMessage());
+            warnIfUnreachable(e);
+            if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
+                renewer.markExpired();
+            }
+            reportPeers &= !e.is(Reason.INVALID);
+        } catch (RuntimeException | IOException e) {
+            LOGGER.log(Level.WARNING, "heartbeat failed", e);
+        }
+        if (duty != null) {
+            scheduleHeartbeat(FailoverPlanner.HEARTBEAT_INTERVAL);
+        }
+    }
+
+    private void refreshHostState() {
+        Netmap netmap = receiver.netmap();
+        if (netmap != null && (addresses == null || suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD))) {
+            addresses = null;
+            networks.refresh(netmap.pools());
+        }
+        if (netmap != null && suppressor.isPeriodStart(DIAGNOSTICS_PERIOD)) {
+            networks.checkRouteLeaks(netmap, identity.node());
+        }
+        routing.resolve(client.managers());
+    }
+
+    private void send() {
+        long stream = receiver.currentStream();
+        // Capture the status first, so that a change made while the heartbeat is built is reported next time.
+        Heartbeat idleStatus = canIdle() ? stableStatus() : null;
+        Heartbeat heartbeat = buildHeartbeat();
+        if (suppressor.isPeriodEnd(SECONDARY_PERIOD)) {
+            client.sendToSecondary(
+                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
+        }
+        suppressor.recordSent();
+        String body = client.call(
+                "POST",
+                idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true",
+                heartbeat,
+                String.class,
+                RESPONSE_TIMEOUT);
+        lastContact = clock.instant();
+        if (warnedUnreachable) {
+            LOGGER.log(Level.INFO, "a manager answers again");
+        }
+        warnedUnreachable = false;
+        if (handleResponse(client.managers().get(0), body) && idleStatus != null) {
+            suppressor.enterIdle(stream, idleStatus);
+        }
+    }
+
+    /**
+     * Returns whether this node can do without heartbeat responses. A node behind a NAT needs them to learn its
+     * endpoint.
+     */
+    private boolean canIdle() {
+        Netmap.Member self = receiver.self();
+        return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
+    }
+
+    /** Returns a heartbeat without the counters and ages, which change constantly. */
+    private Heartbeat stableStatus() {
+        ReconcileStatus current = status;
+        return buildHeartbeat(
+                current,
+                null,
+                current.stats().reports().stream()
+                        .filter(pair -> pair.via() != null)
+                        .limit(Heartbeat.MAX_PAIRS)
+                        .toList());
+    }
+
+    private Heartbeat buildHeartbeat() {
+        ReconcileStatus current = status;
+        List<PairReport> pairs = current.stats().reports();
+        return buildHeartbeat(
+                current, current.stats().traffic(), reportPeers ? sampler.next(pairs, suppressor.isIdle()) : null);
+    }
+
+    private Heartbeat buildHeartbeat(
+            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<PairReport> pairs) {
+        VerifiedNetmap verified = receiver.verified();
+        String reason = unfilteredReason;
+        return new Heartbeat(
+                current.applied().epoch(),
+                current.applied().revision(),
+                current.converged().epoch() == current.applied().epoch()
+                        ? current.converged().revision()
+                        : Revision.ZERO,
+                BuildVersion.text(),
+                backend.get(),
+                current.stats().livePeers(),
+                traffic,
+                renewer.caGeneration(),
+                verified != null && verified.stateVersion().equals(current.applied()) ? verified.digest() : null,
+                receiver.rejectedCount(),
+                current.awaited(),
+                pairs,
+                reason.isEmpty() ? null : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)),
+                duty == null
+                        ? null
+                        : new Heartbeat.ForwardingReport(SiteLines.unreachable(duty.networks()), gateway.report()));
+    }
+
+    /**
+     * Requests a key rotation if the netmap lists keys that this node does not have. This happens after a restore from
+     * a backup with older keys.
+     */
+    private void rotateIfKeysMissing() {
+        Netmap.Member self = receiver.self();
+        if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys.get())) {
+            LOGGER.log(Level.WARNING, "the cluster has keys of this node that it has not; it asks for new ones");
+            client.call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, Void.class);
+        }
+    }
+
+    /**
+     * Reports a peer's endpoints if they have changed. A manager's endpoints are reported by its server process.
+     *
+     * @param stun whether to query STUN first
+     */
+    private void reportEndpoints(boolean stun) throws IOException {
+        Netmap.Member self = receiver.self();
+        if (self == null || identity.role() != Role.PEER) {
+            return;
+        }
+        List<Address> localAddresses =
+                addresses == null ? UnderlayAddresses.discover(identity.advertise(), client.managers()) : addresses;
+        addresses = localAddresses;
+        discovery.retain(client.managers());
+        if (stun && !observedByManager) {
+            queryStun(client.managers().get(0));
+        }
+        discovery.nextManagerToQuery(client.managers(), localAddresses).ifPresent(this::queryObservedEndpoint);
+        Optional<NodeEndpoints> update =
+                discovery.pollUpdate(localAddresses, identity.advertise() == null, self.endpoints());
+        if (update.isPresent()) {
+            try {
+                client.call(
+                        "PUT",
+                        "/v1/nodes/" + identity.node() + "/reach",
+                        new ApiRequests.UpdateEndpointsRequest(update.get(), null),
+                        Void.class);
+            } catch (ControlException e) {
+                // This can happen, for example, while some managers cannot parse the request yet.
+                boolean cloned = e.is(ProblemType.NODE_IN_TWO_PLACES);
+                boolean due = cloned && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(System.nanoTime()));
+                cloneWarningBackoff =
+                        due && cloneWarningBackoff == null ? new LogBackoff(System.nanoTime()) : cloneWarningBackoff;
+                LOGGER.log(due ? Level.WARNING : Level.DEBUG, "where this node is was not told: {0}", e.getMessage());
+            }
+        }
+        boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
+        if (discovery.hasPendingUpdate(self.endpoints()) || (starting && !discovery.hasObservations())) {
+            scheduleHeartbeat(DISCOVERY_INTERVAL);
+        }
+    }
+
+    private void scheduleHeartbeat(Duration delay) {
+        if (!heartbeatScheduled) {
+            heartbeatScheduled = true;
+            ScheduledFuture<?> unused = executor.schedule(
+                    () -> {
+                        heartbeatScheduled = false;
+                        heartbeatNow();
+                    },
+                    delay.toMillis(),
+                    TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void queryObservedEndpoint(String manager) {
+        try {
+            var unused = handleResponse(
+                    manager,
+                    client.callOnce(manager, "POST", HEARTBEAT_PATH, buildHeartbeat(), String.class, RESPONSE_TIMEOUT));
+        } catch (ControlException e) {
+            LOGGER.log(Level.DEBUG, "not asked where this node is: {0}", e.getMessage());
+        }
+    }
+
+    /**
+     * Processes a heartbeat response and returns whether it allows idle mode. Managers of the first release send an
+     * empty body.
+     */
+    private boolean handleResponse(String manager, String body) {
+        if (body.isBlank()) {
+            return false;
+        }
+        HeartbeatResponse response =
+                RecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
+        duty = response.duty();
+        gateway.setDialTargets(duty == null ? List.of() : duty.calls());
+        Endpoint observed = response.seen();
+        observedByManager |= observed != null;
+        discovery.observe(manager, observed);
+        return Boolean.TRUE.equals(response.rest());
+    }
+
+    /**
+     * Detects a NAT with a STUN request to a manager, which needs no tunnel, so that this node knows to initiate
+     * handshakes. WireGuard's port cannot be shared, so the result assumes that the NAT preserves port numbers, as most
+     * do.
+     */
+    private void queryStun(String manager) {
+        InetSocketAddress server = new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), Stun.PORT);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            StunClient.ask(socket, server, DISCOVERY_INTERVAL)
+                    .ifPresent(observed ->
+                            discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
+        } catch (IOException | IllegalArgumentException e) {
+            LOGGER.log(Level.DEBUG, "not asked by STUN: {0}", e.getMessage());
+        }
+    }
+}

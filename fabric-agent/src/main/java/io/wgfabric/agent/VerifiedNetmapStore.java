@@ -1,0 +1,207 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapGapException;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
+import java.io.IOException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies and persists the netmaps that a node receives. It accepts a netmap only if the cluster signed it and it is
+ * not older than the latest version seen. That version is persisted before use, so replays and netmaps from a
+ * superseded epoch are always rejected. Thread-safe.
+ */
+public final class VerifiedNetmapStore {
+    /**
+     * The maximum total size of the deltas, as a multiple of the full netmap's size, before a new full netmap is
+     * requested.
+     */
+    private static final int MAX_GROWTH = 2;
+
+    private final NodeStore store;
+    private final NodeId self;
+    private final NetmapVerifier verifier;
+
+    /** Adds jitter, so that nodes that started together do not all request a full netmap at once. */
+    private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
+
+    private volatile StateVersion latestVersion;
+    private volatile @Nullable VerifiedNetmap current;
+    private volatile boolean needsFull;
+    private final AtomicLong rejectedCount = new AtomicLong();
+
+    /** The oldest signing key generation that is not retired. Restored from the stored netmap after a restart. */
+    private volatile int minSignerGeneration = 1;
+
+    /**
+     * @param self the node that owns the store
+     * @throws IOException if the latest seen version cannot be read
+     */
+    public VerifiedNetmapStore(NodeStore store, NodeId self, NetmapVerifier verifier) throws IOException {
+        this.store = store;
+        this.self = self;
+        this.verifier = verifier;
+        latestVersion = store.latestVersion();
+    }
+
+    /** Returns the latest accepted version, or {@link StateVersion#NONE} if there is none. */
+    public StateVersion latestVersion() {
+        return latestVersion;
+    }
+
+    /** Returns the current netmap, or null if there is none. */
+    @Nullable VerifiedNetmap current() {
+        return current;
+    }
+
+    /**
+     * Returns the number of netmaps rejected since this process started, excluding deltas that failed only because of a
+     * gap.
+     */
+    long rejectedCount() {
+        return rejectedCount.get();
+    }
+
+    /** Returns whether a full netmap is needed, because of a gap or because too many deltas have accumulated. */
+    boolean needsFull() {
+        return needsFull;
+    }
+
+    /** Returns the query string for opening a watch stream, so that the manager sends only what the node is missing. */
+    String watchQuery(boolean full) {
+        VerifiedNetmap base = current;
+        StateVersion latest = latestVersion;
+        if (latest.equals(StateVersion.NONE)) {
+            return "";
+        }
+        String query = "?epoch=" + latest.epoch() + "&revision=" + latest.revision();
+        if (base == null || !base.stateVersion().equals(latest) || needsFull || full) {
+            return query;
+        }
+        return query + "&signer=" + base.signer();
+    }
+
+    /**
+     * Restores the valid part of the stored netmap so that the tunnels can come up, even if a later version has been
+     * seen.
+     *
+     * @throws CryptoException if no part of it can be verified
+     */
+    synchronized NetmapVerifier.RestoreResult restore(SignedNetmap stored) {
+        NetmapVerifier.RestoreResult restored = store.pollVerified(stored)
+                .map(verified -> new NetmapVerifier.RestoreResult(
+                        verified, stored.deltas().size(), null))
+                .orElseGet(() -> verifier.restore(stored));
+        VerifiedNetmap verified = restored.verified();
+        requireForThisNode(verified.netmap());
+        store.markValidPrefix(new SignedNetmap(stored.base(), stored.deltas().subList(0, restored.deltas())));
+        current = verified;
+        if (latestVersion.isBefore(verified.stateVersion())) {
+            latestVersion = verified.stateVersion();
+        }
+        minSignerGeneration = Math.max(minSignerGeneration, verified.netmap().minSignerGeneration());
+        return restored;
+    }
+
+    /**
+     * Trusts the CAs listed in a netmap. Must run after the netmap is stored, because a stored netmap signed under a
+     * retired CA could not be restored after a restart. Managers take their trust bundle from the replicated state
+     * instead.
+     */
+    private void updateTrustBundle(Netmap netmap) throws IOException {
+        TrustBundle next = netmap.authorities() == null ? null : verifier.trustBundleAfter(netmap);
+        if (next != null && store.identity().role() == Role.PEER && !next.equals(store.trustBundle())) {
+            store.saveTrustBundle(next);
+        }
+    }
+
+    /** Verifies and stores a full netmap in compact serialization; see {@link #accept(SignedNetmap)}. */
+    public Netmap accept(String compact) throws IOException {
+        return accept(SignedNetmap.of(compact));
+    }
+
+    /**
+     * Verifies and stores a netmap.
+     *
+     * @throws CryptoException if it fails verification or is older than the latest version seen
+     * @throws IOException if it cannot be stored, in which case it is not accepted
+     */
+    public synchronized Netmap accept(SignedNetmap signed) throws IOException {
+        VerifiedNetmap received;
+        try {
+            received = verifier.verify(signed, minSignerGeneration);
+            requireForThisNode(received.netmap());
+            requireNotOlder(received.stateVersion());
+        } catch (CryptoException e) {
+            rejectedCount.incrementAndGet();
+            throw e;
+        }
+        store.saveNetmap(signed, received.stateVersion());
+        current = received;
+        latestVersion = received.stateVersion();
+        needsFull = false;
+        updateTrustBundle(received.netmap());
+        minSignerGeneration = Math.max(minSignerGeneration, received.netmap().minSignerGeneration());
+        return received.netmap();
+    }
+
+    /**
+     * Rejects a netmap signed for another node. Only full netmaps are checked, because a delta cannot change the
+     * recipient.
+     */
+    private void requireForThisNode(Netmap netmap) {
+        if (!netmap.isFor(self)) {
+            throw new CryptoException("the configuration was signed for another node of this cluster");
+        }
+    }
+
+    private void requireNotOlder(StateVersion received) {
+        if (received.epoch() < latestVersion.epoch()) {
+            throw new CryptoException(received + " is of an epoch that is over: the cluster was recovered as epoch "
+                    + latestVersion.epoch() + "; stop the managers that were left behind");
+        }
+        if (received.isBefore(latestVersion)) {
+            throw new CryptoException(received + " is older than " + latestVersion);
+        }
+    }
+
+    /**
+     * Verifies a delta, applies it to the current netmap and stores it.
+     *
+     * @param line see {@link io.wgfabric.core.netmap.SignedDelta#line}
+     * @throws CryptoException if it fails verification or does not produce a newer version
+     * @throws NetmapGapException if it does not apply to the current netmap, so that a full netmap is needed
+     * @throws IOException if it cannot be stored, in which case it is not accepted
+     */
+    public synchronized Netmap acceptDelta(String line) throws IOException {
+        VerifiedNetmap base = current;
+        if (base == null || base.stateVersion().isBefore(latestVersion)) {
+            needsFull = true;
+            throw new NetmapGapException("the node has no configuration that a delta could follow");
+        }
+        VerifiedNetmap next;
+        try {
+            next = verifier.applyDelta(base, line, minSignerGeneration);
+        } catch (NetmapGapException e) {
+            needsFull = true;
+            throw e;
+        } catch (CryptoException e) {
+            rejectedCount.incrementAndGet();
+            throw e;
+        }
+        store.appendDelta(line);
+        current = next;
+        latestVersion = next.stateVersion();
+        needsFull = store.deltaRatio() > maxGrowth;
+        return next.netmap();
+    }
+}

@@ -1,0 +1,80 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class ExitNodeSelectorTest {
+    private static final Member SELF = member(1, false, null);
+    private static final Member SUBNET_ROUTER = member(2, false, List.of(Prefix.parse("192.168.7.0/24")));
+    private static final Member EXIT = member(3, false, List.of(Prefix.parse("::/0")));
+    private static final Member EXIT_AND_HUB = member(4, true, List.of(Prefix.parse("0.0.0.0/0")));
+
+    private static Member member(long id, boolean hub, @Nullable List<Prefix> routes) {
+        return new Member(
+                NodeId.of(id),
+                new NodeName("n" + id),
+                Role.PEER,
+                List.of(Address.parse("10.0.0." + id)),
+                WireGuardKeys.generate().publicKeys(),
+                new NodeEndpoints(List.of(Address.parse("192.0.2." + id)), 51820, 51821),
+                Instant.EPOCH,
+                null,
+                null,
+                hub,
+                routes);
+    }
+
+    private static Netmap netmap(Topology topology) {
+        return new Netmap(
+                ClusterId.of(1),
+                1,
+                new Revision(5),
+                1420,
+                List.of(Prefix.parse("10.0.0.0/24")),
+                List.of(SELF, SUBNET_ROUTER, EXIT, EXIT_AND_HUB),
+                null,
+                null,
+                topology,
+                null);
+    }
+
+    private static String errorMessage(Topology topology, Member exit) {
+        IOException thrown = assertThrows(
+                IOException.class, () -> ExitNodeSelector.requireUsable(netmap(topology), SELF.id(), exit));
+        String message = String.valueOf(thrown.getMessage());
+        assertEquals(1, message.lines().count(), message);
+        return message;
+    }
+
+    @Test
+    void acceptsOnlyApprovedExitNode() {
+        assertTrue(errorMessage(Topology.MESH, SUBNET_ROUTER).contains("is no exit node"));
+        assertTrue(errorMessage(Topology.MESH, SELF).contains("of its own"));
+        assertDoesNotThrow(() -> ExitNodeSelector.requireUsable(netmap(Topology.MESH), SELF.id(), EXIT));
+    }
+
+    @Test
+    void spokeCanUseOnlyHubAsExitNode() {
+        assertTrue(errorMessage(Topology.HUB, EXIT).contains("choose a hub"));
+        assertDoesNotThrow(() -> ExitNodeSelector.requireUsable(netmap(Topology.HUB), SELF.id(), EXIT_AND_HUB));
+    }
+}

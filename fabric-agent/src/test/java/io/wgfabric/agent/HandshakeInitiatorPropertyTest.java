@@ -1,0 +1,108 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.wgfabric.agent.wireguard.DesiredPeer;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.KeyRotation;
+import io.wgfabric.api.KeyRotation.Phase;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** Tests that every pair has exactly one handshake initiator, in random meshes with rotating and unreachable nodes. */
+class HandshakeInitiatorPropertyTest {
+    private static final int SEEDS = 300;
+    private static final int NODES = 8;
+    private static final List<Phase> PHASES = List.of(Phase.values());
+
+    private final List<WireGuardKeys> keys = new ArrayList<>();
+
+    HandshakeInitiatorPropertyTest() {
+        for (int n = 0; n < NODES; n++) {
+            keys.add(WireGuardKeys.generate());
+        }
+    }
+
+    private Member member(int number, Random random) {
+        List<Address> underlay = new ArrayList<>();
+        if (random.nextInt(3) > 0) {
+            underlay.add(Address.parse("192.0.2." + number));
+        }
+        if (random.nextInt(3) == 0) {
+            underlay.add(Address.parse("2001:db8::" + number));
+        }
+        KeyRotation rotation = null;
+        if (random.nextBoolean()) {
+            Phase phase = PHASES.get(random.nextInt(PHASES.size()));
+            rotation = new KeyRotation(phase, Instant.EPOCH, new Revision(1));
+        }
+        return new Member(
+                NodeId.of(number),
+                new NodeName("n" + number),
+                Role.PEER,
+                List.of(Address.parse("100.64.0." + number)),
+                keys.get(number - 1).publicKeys(),
+                new NodeEndpoints(underlay, 51820, 51821),
+                // Some nodes share a join time.
+                Instant.EPOCH.plusSeconds(random.nextInt(3)),
+                null,
+                rotation);
+    }
+
+    private DesiredPeer desiredPeer(Netmap netmap, int from, int to) {
+        Member self = netmap.members().get(from);
+        String id = netmap.members().get(to).id().text();
+        return DesiredNetworkFactory.of(netmap, self, keys.get(from)).peers().stream()
+                .filter(peer -> peer.nodeId().equals(id))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void everyPairHasExactlyOneInitiator() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Random random = new Random(seed);
+            List<Member> members = new ArrayList<>();
+            for (int number = 1; number <= NODES; number++) {
+                members.add(member(number, random));
+            }
+            Netmap netmap = new Netmap(
+                    ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("100.64.0.0/16")), members);
+            for (int a = 0; a < NODES; a++) {
+                for (int b = 0; b < a; b++) {
+                    assertSingleInitiator(netmap, a, b, "seed " + seed + ": " + a + " and " + b);
+                }
+            }
+        }
+    }
+
+    private void assertSingleInitiator(Netmap netmap, int a, int b, String context) {
+        DesiredPeer forward = desiredPeer(netmap, a, b);
+        DesiredPeer reverse = desiredPeer(netmap, b, a);
+        assertNotEquals(forward.initiator(), reverse.initiator(), context);
+        assertEquals(forward.plane(), reverse.plane(), context);
+        DesiredPeer responder = forward.initiator() ? reverse : forward;
+        assertNull(responder.mainEndpoint(), context);
+        assertNull(responder.spareEndpoint(), context);
+        assertEquals(0, responder.keepaliveSeconds(), context);
+        Member responderNode = netmap.members().get(forward.initiator() ? b : a);
+        Member initiator = netmap.members().get(forward.initiator() ? a : b);
+        if (responderNode.endpoints().addresses().isEmpty()) {
+            assertEquals(List.of(), initiator.endpoints().addresses(), context + ": who can be reached waits");
+        }
+    }
+}

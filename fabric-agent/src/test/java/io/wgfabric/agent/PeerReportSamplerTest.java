@@ -1,0 +1,75 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.PairReport;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PeerReportSamplerTest {
+    private static List<PairReport> reports(int count) {
+        return LongStream.range(0, count)
+                .mapToObj(bits -> PairReport.direct(NodeId.of(bits), bits))
+                .toList();
+    }
+
+    @Test
+    void reportsAllPeersFirstThenChangedAndRoundRobinPeers() {
+        PeerReportSampler sampler = new PeerReportSampler();
+        List<PairReport> all = new ArrayList<>(reports(Heartbeat.MAX_PAIRS));
+        assertEquals(all, sampler.next(all, false));
+
+        all.set(20, PairReport.direct(NodeId.of(20), 25L));
+        assertEquals(all.subList(8, 16), sampler.next(all, false), "a handshake that grows older is no news");
+
+        all.set(1, PairReport.relayed(NodeId.of(1), NodeId.of(2)));
+        all.set(5, PairReport.direct(NodeId.of(5), 0L));
+        all.set(6, PairReport.direct(NodeId.of(6), null));
+        List<PairReport> expected = new ArrayList<>(all.subList(16, 24));
+        expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
+        assertEquals(expected, sampler.next(all, false));
+        assertEquals(all.subList(24, 32), sampler.next(all, false));
+        assertEquals(all, sampler.next(all, true), "after a rest all have their turn");
+        assertEquals(List.of(), sampler.next(List.of(), false));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 33, 63, 64, 65, 128, 129, 999})
+    void reportsNewPeersInFewestHeartbeatsAndAllPeersEachCycle(int count) {
+        PeerReportSampler sampler = new PeerReportSampler();
+        int minHeartbeats = (count + Heartbeat.MAX_PAIRS - 1) / Heartbeat.MAX_PAIRS;
+        for (int heartbeats : List.of(
+                minHeartbeats,
+                Math.max(minHeartbeats, PeerReportSampler.HEARTBEATS_PER_CYCLE),
+                Math.max(minHeartbeats, PeerReportSampler.HEARTBEATS_PER_CYCLE))) {
+            Set<PairReport> reported = new HashSet<>();
+            for (int beat = 0; beat < heartbeats; beat++) {
+                List<PairReport> batch = sampler.next(reports(count), false);
+                assertTrue(batch.size() <= Heartbeat.MAX_PAIRS);
+                reported.addAll(batch);
+            }
+            assertEquals(count, reported.size());
+        }
+    }
+
+    @Test
+    void reportsAllPeersAfterMeshShrinks() {
+        PeerReportSampler sampler = new PeerReportSampler();
+        sampler.next(reports(500), false);
+        sampler.next(reports(500), false);
+        Set<PairReport> reported = new HashSet<>();
+        for (int beat = 0; beat < PeerReportSampler.HEARTBEATS_PER_CYCLE; beat++) {
+            reported.addAll(sampler.next(reports(40), false));
+        }
+        assertEquals(40, reported.size());
+    }
+}

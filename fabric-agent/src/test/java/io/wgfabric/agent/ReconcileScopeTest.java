@@ -1,0 +1,217 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.wireguard.Packets;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests which peers a reconcile pass covers after a change. Nodes join in numerical order. */
+class ReconcileScopeTest {
+    private static final long SECOND = 1_000_000_000L;
+    private static final int HUBS = 3;
+
+    private Optional<ReconcileScope.ActivityCounters> counters = Optional.empty();
+    private final ReconcileScope scope = new ReconcileScope(() -> counters);
+    private final Member self = member(5, null);
+    private final List<Member> members = new ArrayList<>();
+    private int mtu = 1420;
+    private long now;
+
+    private static Member member(int number, @Nullable List<Prefix> routes) {
+        return new Member(
+                NodeId.of(number),
+                new NodeName("n" + number),
+                number <= HUBS ? Role.MGMT : Role.PEER,
+                List.of(Address.parse("10.9." + number / 256 + "." + number % 256)),
+                new NodeKeys(key(2 * number), key(2 * number + 1)),
+                new NodeEndpoints(List.of(Address.parse("198.18." + number / 256 + "." + number % 256)), 51820, 51821),
+                Instant.EPOCH.plusSeconds(number),
+                null,
+                null,
+                null,
+                routes);
+    }
+
+    private static PublicKey key(int number) {
+        return PublicKey.of(ByteBuffer.allocate(PublicKey.BYTES).putInt(number).array());
+    }
+
+    private void convergeWith(int size) {
+        IntStream.rangeClosed(1, size).forEach(number -> members.add(member(number, null)));
+        assertNull(next(), "the first comparison is of all");
+    }
+
+    /** Runs a pass that converges. */
+    private ReconcileScope.@Nullable PeerSubset next(NodeId... unstable) {
+        members.sort(Comparator.comparing(Member::id));
+        Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
+        ReconcileScope.PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Set.of(), now);
+        scope.markConverged(netmap);
+        return subset;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 100, 1_000})
+    void newPeerReadsOnlyItsEntryAndHubs(int size) {
+        convergeWith(size);
+        Member newPeer = member(size + 1, null);
+        members.add(newPeer);
+
+        ReconcileScope.PeerSubset subset = Objects.requireNonNull(next());
+
+        assertEquals(List.of(newPeer), subset.reconciled().members());
+        assertEquals(HUBS + 1, subset.keys(subset.evaluated()).size());
+    }
+
+    @Test
+    void removedPeerIsReadButNotDesired() {
+        convergeWith(100);
+        Member removed = member(50, null);
+        members.remove(removed);
+
+        ReconcileScope.PeerSubset subset = Objects.requireNonNull(next());
+
+        assertEquals(List.of(), subset.reconciled().members());
+        assertEquals(Set.of(removed.keys().main()), subset.keys(subset.reconciled()));
+    }
+
+    @Test
+    void reconcilesUnstablePeerWithoutNetmapChange() {
+        convergeWith(100);
+
+        assertEquals(
+                List.of(member(70, null)),
+                Objects.requireNonNull(next(NodeId.of(70))).reconciled().members());
+    }
+
+    @Test
+    void changeAffectingOtherPeersTriggersFullPass() {
+        convergeWith(10);
+        Member router = member(11, List.of(Prefix.parse("192.168.7.0/24")));
+
+        members.add(router);
+        assertNull(next(), "a router came");
+        members.remove(router);
+        assertNull(next(), "it went");
+        members.remove(member(1, null));
+        assertNull(next(), "a hub went");
+        mtu--;
+        assertNull(next(), "the header changed");
+        members.remove(member(4, null));
+        assertTrue(next() != null);
+        members.add(member(4, null));
+        assertNull(next(), "this node begins the handshake with an older one");
+        scope.requestFullPass();
+        assertNull(next(), "somebody changed the interface");
+    }
+
+    @Test
+    void incrementalPassesDoNotDelayFullPass() {
+        convergeWith(10);
+        int fullPasses = 0;
+
+        for (int second = 1; second <= 20; second++) {
+            now += SECOND;
+            members.add(member(10 + second, null));
+            fullPasses += next() == null ? 1 : 0;
+        }
+
+        assertEquals(20 / ReconcileScheduler.RESYNC_INTERVAL.toSeconds(), fullPasses);
+    }
+
+    @Test
+    void unconvergedPassIsFollowedByFullPass() {
+        convergeWith(10);
+        Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
+
+        assertTrue(scope.next(netmap, self, Set.of(), Set.of(), now) != null);
+        assertNull(scope.next(netmap, self, Set.of(), Set.of(), now));
+    }
+
+    private void setCounters(long received, long sent, long bytes) {
+        counters = Optional.of(new ReconcileScope.ActivityCounters(new Packets(received, sent, bytes), 0));
+    }
+
+    private Netmap idleMeshOf(int size) {
+        setCounters(7, 9, 1_000);
+        IntStream.rangeClosed(1, size).forEach(number -> members.add(member(number, null)));
+        Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
+        assertNull(resync(netmap));
+        return netmap;
+    }
+
+    private ReconcileScope.@Nullable PeerSubset resync(Netmap netmap, NodeId... unconnected) {
+        now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
+        ReconcileScope.PeerSubset subset = scope.next(netmap, self, Set.of(), Set.of(unconnected), now);
+        scope.markConverged(netmap);
+        return subset;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 12", "33, 3", "100, 2", "1000, 2"})
+    void largerIdleMeshIsReadLessOften(int size, int readsPerMinute) {
+        Netmap netmap = idleMeshOf(size);
+        int reads = 0;
+        for (int round = 1; round <= 12; round++) {
+            setCounters(7 + round, 9 + round, 1_000 + 88 * round);
+            ReconcileScope.PeerSubset subset = resync(netmap);
+            reads += subset == null || !subset.idle() ? 1 : 0;
+        }
+        assertEquals(readsPerMinute, reads);
+    }
+
+    @Test
+    void trafficOrSettingChangeEndsIdleState() {
+        Netmap netmap = idleMeshOf(100);
+        setCounters(7, 10, 1_060);
+        assertNull(resync(netmap), "a packet got no answer");
+        setCounters(107, 110, 1_061 + 100 * ReconcileScope.PING_BYTES);
+        assertNull(resync(netmap), "two nodes talk");
+        setCounters(0, 3, 0);
+        assertNull(resync(netmap), "the interface is a new one");
+        counters = Optional.of(new ReconcileScope.ActivityCounters(new Packets(0, 3, 0), 1));
+        assertNull(resync(netmap), "the administrator has chosen an exit node");
+        assertTrue(Objects.requireNonNull(resync(netmap)).idle());
+        counters = Optional.empty();
+        assertNull(resync(netmap), "changes may go unheard");
+    }
+
+    @Test
+    void reconcilesUnconnectedPeerOnlyOnResync() {
+        Netmap netmap = idleMeshOf(100);
+        assertEquals(
+                List.of(member(70, null)),
+                Objects.requireNonNull(resync(netmap, NodeId.of(70)))
+                        .reconciled()
+                        .members());
+        assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Set.of(NodeId.of(70)), now + SECOND))
+                .idle());
+    }
+}

@@ -1,0 +1,183 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that a node trusts a new CA only if a netmap lists it and an already trusted CA has cross-signed it. */
+class TrustBundleUpdateTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+    private final Instant now = Instant.now();
+
+    private final CertificateAuthority oldCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+    private final KeyPair newCaKey = KeyPairs.generateP256();
+    private final CertificateAuthority newCa = CertificateAuthority.create(CLUSTER, newCaKey, now);
+    private final CaCertificate oldEntry = new CaCertificate(1, Certificates.encode(oldCa.certificate()), null);
+    private final CaCertificate newEntry = new CaCertificate(
+            2,
+            Certificates.encode(newCa.certificate()),
+            Certificates.encode(oldCa.crossCertify(newCaKey.getPublic(), now)));
+    private final TrustBundle initial = TrustBundle.of(List.of(oldEntry));
+    private final TrustBundle published = TrustBundle.of(List.of(oldEntry, newEntry));
+    private final TrustBundle active = TrustBundle.of(List.of(newEntry, oldEntry));
+    private final TrustBundle retired =
+            TrustBundle.of(List.of(new CaCertificate(2, Certificates.encode(newCa.certificate()), null)));
+    private final KeyPair signingKey = KeyPairs.generateEd25519();
+
+    @TempDir
+    Path temp;
+
+    private NodeStore store = new NodeStore(Path.of(""));
+
+    @BeforeEach
+    void join() throws IOException {
+        store = joined(temp.resolve("node"), Role.PEER);
+    }
+
+    private NodeStore joined(Path directory, Role role) throws IOException {
+        NodeStore nodeStore = new NodeStore(directory);
+        nodeStore.createKeys();
+        KeyPair tls = KeyPairs.generateP256();
+        NodeIdentity identity = new NodeIdentity(CLUSTER, role, NodeId.of(1));
+        nodeStore.completeJoin(
+                new NodeStore.Identity(
+                        CLUSTER, identity.node(), new NodeName("a"), role, List.of(), "wgf0", 51820, 51821, null),
+                tls.getPrivate(),
+                Certificates.encode(oldCa.issueNode(tls.getPublic(), identity, now)),
+                initial,
+                null);
+        return nodeStore;
+    }
+
+    private static VerifiedNetmapStore netmapStore(NodeStore store) throws IOException {
+        return new VerifiedNetmapStore(
+                store, NodeId.of(1), new NetmapVerifier(CLUSTER, store::trustedCas, InstantSource.system()));
+    }
+
+    private String netmap(long revision, CertificateAuthority issuer, TrustBundle chain, TrustBundle listed) {
+        return new NetmapSigner(
+                        signingKey.getPrivate(),
+                        issuer.issueNetmapSigner(CLUSTER, 1, signingKey.getPublic(), now),
+                        chain)
+                .sign(new Netmap(
+                        CLUSTER,
+                        1,
+                        new Revision(revision),
+                        1420,
+                        List.of(),
+                        List.of(),
+                        null,
+                        listed.entries(),
+                        null,
+                        null));
+    }
+
+    @Test
+    void persistsTrustBundleAtEachCaRotationStep() throws IOException {
+        netmapStore(store).accept(netmap(1, oldCa, published, published));
+        assertEquals(published, store.trustBundle());
+        netmapStore(store).accept(netmap(2, newCa, active, active));
+        assertEquals(active, store.trustBundle());
+        String last = netmap(3, newCa, retired, retired);
+        netmapStore(store).accept(last);
+        assertEquals(retired, store.trustBundle());
+        netmapStore(store).restore(store.netmap().orElseThrow());
+
+        assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(4, oldCa, initial, retired)));
+        assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(4, oldCa, initial, published)));
+    }
+
+    @Test
+    void offlineNodeCatchesUpWhileOldCaCrossSignsNewCa() throws IOException {
+        assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(3, newCa, retired, retired)));
+        netmapStore(store).accept(netmap(2, newCa, active, active));
+        assertEquals(active, store.trustBundle());
+        netmapStore(store).accept(netmap(3, newCa, retired, retired));
+        assertEquals(retired, store.trustBundle());
+    }
+
+    @Test
+    void storesNetmapBeforeTrustBundle() throws IOException {
+        netmapStore(store).accept(netmap(2, newCa, active, active));
+        String last = netmap(3, newCa, retired, retired);
+        Path blocker = store.directory().resolve("authorities.json.new").resolve("in the way");
+        Files.createDirectories(blocker);
+        assertThrows(IOException.class, () -> netmapStore(store).accept(last));
+
+        VerifiedNetmapStore restarted = netmapStore(store);
+        assertEquals(
+                new Revision(3),
+                restarted
+                        .restore(store.netmap().orElseThrow())
+                        .verified()
+                        .netmap()
+                        .revision());
+        Files.delete(blocker);
+        Files.delete(blocker.resolveSibling("").normalize());
+        restarted.accept(last);
+        assertEquals(retired, store.trustBundle());
+    }
+
+    @Test
+    void netmapSigningKeyCannotAddCa() throws IOException {
+        CertificateAuthority foreignCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+        CaCertificate foreignEntry = new CaCertificate(2, Certificates.encode(foreignCa.certificate()), null);
+
+        netmapStore(store).accept(netmap(1, oldCa, initial, TrustBundle.of(List.of(oldEntry, foreignEntry))));
+        assertEquals(initial, store.trustBundle());
+        assertThrows(
+                CryptoException.class,
+                () -> netmapStore(store).accept(netmap(2, oldCa, initial, TrustBundle.of(List.of(foreignEntry)))));
+    }
+
+    @Test
+    void netmapCannotRetireCaOfItsSigner() {
+        CryptoException thrown = assertThrows(
+                CryptoException.class, () -> netmapStore(store).accept(netmap(1, oldCa, initial, retired)));
+        assertTrue(String.valueOf(thrown.getMessage()).contains("authorit"), thrown.getMessage());
+        assertThrows(CryptoException.class, () -> {
+            store.saveTrustBundle(published);
+            netmapStore(store).accept(netmap(1, oldCa, initial, retired));
+        });
+    }
+
+    @Test
+    void netmapDoesNotChangeManagerTrustBundle() throws IOException {
+        NodeStore manager = joined(temp.resolve("manager"), Role.MGMT);
+        netmapStore(manager).accept(netmap(1, oldCa, published, published));
+        assertEquals(initial, manager.trustBundle());
+    }
+
+    @Test
+    void reportsCorruptTrustBundleFile() throws IOException {
+        Files.writeString(store.directory().resolve("authorities.json"), "[]");
+        IOException thrown = assertThrows(IOException.class, () -> store.trustBundle());
+        assertTrue(String.valueOf(thrown.getMessage()).contains("damaged"), thrown.getMessage());
+    }
+}

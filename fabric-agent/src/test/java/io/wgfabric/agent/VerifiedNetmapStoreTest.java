@@ -1,0 +1,195 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VerifiedNetmapStoreTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+
+    private final CertificateAuthority ca =
+            CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+    private final KeyPair signingKey = KeyPairs.generateEd25519();
+    private final NetmapSigner signer = signer(1, ca);
+
+    private NetmapSigner signer(int generation, CertificateAuthority issuer) {
+        return new NetmapSigner(
+                signingKey.getPrivate(),
+                issuer.issueNetmapSigner(CLUSTER, generation, signingKey.getPublic(), Instant.now()),
+                issuer.certificate());
+    }
+
+    private static Netmap signersFrom(int generation, long revision) {
+        return new Netmap(CLUSTER, 1, new Revision(revision), 1420, List.of(), List.of(), generation, null, null, null);
+    }
+
+    @TempDir
+    Path directory;
+
+    private VerifiedNetmapStore netmapStore(InstantSource clock) throws IOException {
+        return new VerifiedNetmapStore(
+                new NodeStore(directory),
+                NodeId.of(1),
+                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), clock));
+    }
+
+    private VerifiedNetmapStore netmapStore() throws IOException {
+        return netmapStore(InstantSource.system());
+    }
+
+    private String netmap(long epoch, long revision) {
+        return signer.sign(new Netmap(CLUSTER, epoch, new Revision(revision), 1420, List.of(), List.of()));
+    }
+
+    private static StateVersion version(long epoch, long revision) {
+        return new StateVersion(epoch, new Revision(revision));
+    }
+
+    @Test
+    void acceptsNewerEpochWithLowerRevision() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(netmap(1, 900));
+
+        assertEquals(version(2, 40), netmapStore.accept(netmap(2, 40)).stateVersion());
+        assertEquals(version(2, 40), netmapStore.latestVersion());
+    }
+
+    @Test
+    void rejectsNetmapSignedForAnotherNode() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        for (long receiver = 1; receiver <= 2; receiver++) {
+            Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(NodeId.of(receiver), List.of());
+            String signed = signer.sign(new Netmap(
+                    CLUSTER, 1, new Revision(receiver), 1420, List.of(), List.of(), null, null, Topology.HUB, spoke));
+            if (receiver == 1) {
+                netmapStore.accept(signed);
+            } else {
+                assertThrows(CryptoException.class, () -> netmapStore.accept(signed));
+            }
+        }
+        assertEquals(version(1, 1), netmapStore.latestVersion());
+        assertEquals(1, netmapStore.rejectedCount());
+    }
+
+    @Test
+    void rejectsSupersededEpochRegardlessOfRevision() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(netmap(2, 40));
+
+        CryptoException thrown = assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 5_000)));
+
+        assertTrue(String.valueOf(thrown.getMessage())
+                .contains(
+                        "revision 5000 of epoch 1 is of an epoch that is over: the cluster was recovered as epoch 2"));
+        assertEquals(version(2, 40), netmapStore.latestVersion());
+    }
+
+    @Test
+    void rejectsOnlyOlderRevisionsWithinEpoch() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(netmap(2, 40));
+
+        assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(2, 39)));
+        assertEquals(version(2, 40), netmapStore.accept(netmap(2, 40)).stateVersion());
+        assertEquals(version(2, 41), netmapStore.accept(netmap(2, 41)).stateVersion());
+    }
+
+    @Test
+    void rejectsSupersededEpochAfterRestart() throws IOException {
+        netmapStore().accept(netmap(2, 40));
+
+        VerifiedNetmapStore restarted = netmapStore();
+
+        assertEquals(version(2, 40), restarted.latestVersion());
+        assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 5_000)));
+    }
+
+    @Test
+    void keepsLatestVersionWhenStoredNetmapFailsVerification() throws IOException {
+        netmapStore().accept(netmap(2, 40));
+        VerifiedNetmapStore restarted = netmapStore();
+
+        NodeStore store = new NodeStore(directory);
+        VerifiedNetmapStore clockAtEpoch = netmapStore(InstantSource.fixed(Instant.EPOCH));
+        SignedNetmap stored = store.netmap().orElseThrow();
+
+        assertThrows(CryptoException.class, () -> clockAtEpoch.restore(stored));
+        assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 5_000)));
+    }
+
+    @Test
+    void rejectsNetmapThatCannotBeStored() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        Files.createDirectories(directory.resolve("netmap.jws.new").resolve("in the way"));
+
+        assertThrows(IOException.class, () -> netmapStore.accept(netmap(2, 40)));
+
+        assertEquals(StateVersion.NONE, netmapStore.latestVersion());
+    }
+
+    @Test
+    void rejectsRetiredSignerAfterRestart() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(netmap(1, 1));
+        netmapStore.accept(signer(2, ca).sign(signersFrom(2, 2)));
+
+        assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 3)));
+        VerifiedNetmapStore restarted = netmapStore();
+        restarted.restore(new NodeStore(directory).netmap().orElseThrow());
+        CryptoException thrown = assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 3)));
+        assertTrue(String.valueOf(thrown.getMessage()).contains("retired"), thrown.getMessage());
+    }
+
+    @Test
+    void trustsLatestSignerAfterMissedRotations() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(netmap(1, 1));
+
+        netmapStore.accept(signer(5, ca).sign(signersFrom(5, 2)));
+        assertEquals(version(1, 2), netmapStore.latestVersion());
+    }
+
+    @Test
+    void trustsBothSignersDuringOverlap() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        netmapStore.accept(signer(2, ca).sign(new Netmap(CLUSTER, 1, new Revision(1), 1420, List.of(), List.of())));
+        netmapStore.accept(netmap(1, 2));
+
+        assertEquals(version(1, 2), netmapStore.latestVersion());
+    }
+
+    @Test
+    void stolenSigningKeyCannotRetireOtherKeys() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+
+        assertThrows(CryptoException.class, () -> netmapStore.accept(signer.sign(signersFrom(2, 1))));
+        CertificateAuthority foreignCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+        assertThrows(
+                CryptoException.class,
+                () -> netmapStore.accept(signer(9, foreignCa).sign(signersFrom(9, 1))));
+        assertEquals(StateVersion.NONE, netmapStore.latestVersion());
+    }
+}
