@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.names.NameServer;
+import io.wgfabric.agent.names.DnsServer;
 import io.wgfabric.agent.paths.Candidate;
 import io.wgfabric.agent.paths.Echo;
 import io.wgfabric.agent.paths.Path;
@@ -210,7 +210,7 @@ final class DesiredNetworkFactory {
                 subnets,
                 self.isHub() ? transit : List.of(),
                 self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
-                Set.of(Signals.PORT, NameServer.PORT),
+                Set.of(Signals.PORT, DnsServer.PORT),
                 gateways == null ? List.of() : gateways.addresses(),
                 belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.names.NameServer;
+import io.wgfabric.agent.names.DnsServer;
 import io.wgfabric.agent.wireguard.HostResolver;
 import io.wgfabric.agent.wireguard.TunnelException;
 import io.wgfabric.api.Address;
@@ -39,10 +39,10 @@ final class DnsConfigurator {
     private final String interfaceName;
     private final boolean managesHostDns;
     private final HostsFile hostsFile;
-    private final Map<Integer, NameServer> servers = new HashMap<>();
-    private volatile NameServer.@Nullable Scope config;
-    private volatile NameServer.@Nullable Scope deviceConfig;
-    private @Nullable NameServer deviceServer;
+    private final Map<Integer, DnsServer> servers = new HashMap<>();
+    private volatile DnsServer.@Nullable DnsConfig config;
+    private volatile DnsServer.@Nullable DnsConfig deviceConfig;
+    private @Nullable DnsServer deviceServer;
     private @Nullable Address deviceAddress;
     private String lastDeviceError = "";
     private @Nullable ResolverRegistration registration;
@@ -72,9 +72,9 @@ final class DnsConfigurator {
         List<Endpoint> upstreams =
                 new ArrayList<>(resolver == HostResolver.RESOLVCONF ? servers(resolvConf) : List.of());
         boolean listed = upstreams.remove(new Endpoint(address, DNS_PORT));
-        config = new NameServer.Scope(netmap, upstreams);
+        config = new DnsServer.DnsConfig(netmap, upstreams);
         List<String> domains = Stream.concat(
-                        NameServer.ownDomains(netmap).stream(),
+                        DnsServer.localDomains(netmap).stream(),
                         netmap.dnsOrDefault().upstreams().stream().map(DnsSettings.Upstream::domain))
                 .distinct()
                 .toList();
@@ -89,9 +89,9 @@ final class DnsConfigurator {
     /** Updates the names from a netmap in which nothing else has changed since {@link #reconcile}. */
     void updateNames(Netmap netmap) {
         hostsFile.update(enabled ? netmap : null);
-        NameServer.Scope previous = config;
+        DnsServer.DnsConfig previous = config;
         if (previous != null) {
-            config = new NameServer.Scope(netmap, previous.others());
+            config = new DnsServer.DnsConfig(netmap, previous.upstreams());
         }
     }
 
@@ -109,7 +109,7 @@ final class DnsConfigurator {
         if (address == null) {
             return;
         }
-        deviceConfig = new NameServer.Scope(
+        deviceConfig = new DnsServer.DnsConfig(
                 netmap,
                 servers(HostResolver.settings()).stream()
                         .filter(server -> !server.address().equals(address))
@@ -117,7 +117,7 @@ final class DnsConfigurator {
         if (deviceServer == null && NetworkInterface.getByInetAddress(address.toInetAddress()) != null) {
             try {
                 deviceServer =
-                        new NameServer(new Endpoint(address, DNS_PORT), () -> Objects.requireNonNull(deviceConfig));
+                        new DnsServer(new Endpoint(address, DNS_PORT), () -> Objects.requireNonNull(deviceConfig));
             } catch (IOException e) {
                 String message =
                         "devices get no names from this gateway at " + address + ", port 53: " + e.getMessage();
@@ -128,7 +128,7 @@ final class DnsConfigurator {
     }
 
     private void stopDeviceServer() {
-        Optional.ofNullable(deviceServer).ifPresent(NameServer::close);
+        Optional.ofNullable(deviceServer).ifPresent(DnsServer::close);
         deviceServer = null;
     }
 
@@ -150,7 +150,7 @@ final class DnsConfigurator {
         registration = desired;
         lastAttemptNanos = System.nanoTime();
         try {
-            Endpoint server = listen(address, NameServer.PORT);
+            Endpoint server = listen(address, DnsServer.PORT);
             if (previous != null && previous.resolver() != desired.resolver()) {
                 unregister(previous.resolver());
             }
@@ -175,7 +175,7 @@ final class DnsConfigurator {
     private Endpoint listen(Address address, int port) throws IOException {
         Endpoint endpoint = new Endpoint(address, port);
         if (!servers.containsKey(port)) {
-            servers.put(port, new NameServer(endpoint, () -> Objects.requireNonNull(config)));
+            servers.put(port, new DnsServer(endpoint, () -> Objects.requireNonNull(config)));
         }
         return endpoint;
     }
@@ -186,7 +186,7 @@ final class DnsConfigurator {
         } catch (TunnelException e) {
             LOGGER.log(Level.WARNING, e.getMessage());
         }
-        Optional.ofNullable(servers.remove(DNS_PORT)).ifPresent(NameServer::close);
+        Optional.ofNullable(servers.remove(DNS_PORT)).ifPresent(DnsServer::close);
     }
 
     /** Removes all DNS configuration, including any left by another process of this node. */
@@ -202,7 +202,7 @@ final class DnsConfigurator {
      * its next server immediately.
      */
     void release() {
-        servers.values().forEach(NameServer::close);
+        servers.values().forEach(DnsServer::close);
         servers.clear();
         stopDeviceServer();
     }

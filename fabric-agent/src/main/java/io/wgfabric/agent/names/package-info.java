@@ -1,4 +1,4 @@
-/** The name server of an agent. It answers from the signed configuration, so it needs no manager. */
+/** The agent's DNS server, which resolves names from the signed netmap and therefore needs no manager. */
 @NullMarked
 package io.wgfabric.agent.names;
 

@@ -48,38 +48,39 @@ import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 
 /**
- * Name servers on loopback addresses, asked over real sockets. Node 1 is a hub, 2 may reach 3, and nobody reaches 4.
+ * Tests the DNS server over real sockets on loopback addresses. Node 1 is a hub, node 2 may reach node 3, and no node
+ * may reach node 4.
  */
-final class NameServerTest {
+final class DnsServerTest {
     private static final DnsSettings DNS = new DnsSettings(
             "fabric.internal",
             List.of(record("www", "n3"), record("both", "n3"), record("both", "192.0.2.1"), record("gone", "n9")));
 
     private final String net = "127.77." + ThreadLocalRandom.current().nextInt(256) + ".";
-    private final List<NameServer> servers = new ArrayList<>();
+    private final List<DnsServer> servers = new ArrayList<>();
 
     private static DnsRecord record(String name, String target) {
         return new DnsRecord(new NodeName(name), target);
     }
 
-    private Endpoint at(int node) {
-        return new Endpoint(Address.parse(net + node), NameServer.PORT);
+    private Endpoint endpoint(int node) {
+        return new Endpoint(Address.parse(net + node), DnsServer.PORT);
     }
 
-    /** Starts the server of the hub, which is told of these nodes. */
+    /** Starts the hub's DNS server with a netmap of the given nodes. */
     private void start(DnsSettings dns, int... nodes) throws IOException {
         NodeKeys keys = new NodeKeys(
                 PrivateKey.generate(new SecureRandom()).publicKey(),
                 PrivateKey.generate(new SecureRandom()).publicKey());
-        NodeEndpoints below = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51_820, 51_821);
+        NodeEndpoints underlay = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51_820, 51_821);
         List<Member> members = IntStream.of(nodes)
                 .mapToObj(n -> new Member(
                         NodeId.of(n),
                         new NodeName("n" + n),
                         n == 1 ? Role.MGMT : Role.PEER,
-                        List.of(at(n).address(), Address.parse("fd00::" + n)),
+                        List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
                         keys,
-                        below,
+                        underlay,
                         Instant.EPOCH,
                         null,
                         null))
@@ -100,12 +101,12 @@ final class NameServerTest {
                 List.of(rule),
                 dns,
                 null);
-        servers.add(new NameServer(at(1), () -> new NameServer.Scope(netmap, List.of())));
+        servers.add(new DnsServer(endpoint(1), () -> new DnsServer.DnsConfig(netmap, List.of())));
     }
 
     @AfterEach
     void close() {
-        servers.forEach(NameServer::close);
+        servers.forEach(DnsServer::close);
     }
 
     private static Message query(String question) {
@@ -115,17 +116,19 @@ final class NameServerTest {
     }
 
     private InetSocketAddress socket(int node, int port) {
-        return new InetSocketAddress(at(node).address().toInetAddress(), port);
+        return new InetSocketAddress(endpoint(node).address().toInetAddress(), port);
     }
 
-    /** Returns the code and the data of an answer. The client asks again by TCP if the datagram was cut. */
-    private String ask(int from, String question) throws IOException {
-        SimpleResolver client = new SimpleResolver(socket(1, NameServer.PORT));
+    /**
+     * Returns the response code and record data for a query. The client retries over TCP if the response is truncated.
+     */
+    private String resolve(int from, String question) throws IOException {
+        SimpleResolver client = new SimpleResolver(socket(1, DnsServer.PORT));
         client.setLocalAddress(socket(from, 0));
-        Message answer = client.send(query(question));
+        Message response = client.send(query(question));
         return Stream.concat(
-                        Stream.of(Rcode.string(answer.getRcode())),
-                        answer.getSection(Section.ANSWER).stream().map(Record::rdataToString))
+                        Stream.of(Rcode.string(response.getRcode())),
+                        response.getSection(Section.ANSWER).stream().map(Record::rdataToString))
                 .collect(Collectors.joining(" "))
                 .replace(net, "#");
     }
@@ -149,22 +152,22 @@ final class NameServerTest {
         2 | a.corp.example A        | REFUSED
         1 | a.corp.example A        | SERVFAIL
         """)
-    void aHubTellsEachWhatItMayKnow(int from, String question, String answer) throws IOException {
-        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(at(9)))), 1, 2, 3, 4);
-        assertEquals(answer, ask(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
+    void hubResolvesOnlyNamesVisibleToClient(int from, String question, String expected) throws IOException {
+        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4);
+        assertEquals(expected, resolve(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
     }
 
     @Test
     void portIsFreeWhenCloseReturns() throws IOException {
         for (int i = 0; i < 200; i++) {
             start(DNS, 1);
-            assertEquals("NOERROR #1", ask(1, "n1.fabric.internal A"));
+            assertEquals("NOERROR #1", resolve(1, "n1.fabric.internal A"));
             servers.remove(0).close();
         }
     }
 
     @Test
-    void anAnswerThatFitsNoDatagramComesByTcp() throws IOException {
+    void largeResponseFallsBackToTcp() throws IOException {
         start(
                 new DnsSettings(
                         "fabric.internal",
@@ -172,25 +175,25 @@ final class NameServerTest {
                                 .mapToObj(n -> record("many", "192.0.2." + n))
                                 .toList()),
                 1);
-        assertEquals(201, ask(1, "many.fabric.internal A").split(" ", -1).length);
+        assertEquals(201, resolve(1, "many.fabric.internal A").split(" ", -1).length);
     }
 
     @Test
-    void strangersAndWhatIsNoQuestionGetNoAnswer() throws IOException {
+    void ignoresNonMembersAndMalformedQueries() throws IOException {
         start(DNS, 1, 2, 3, 4);
-        byte[] good = query("n3.fabric.internal A").toWire();
-        Message answer = query("n3.fabric.internal A");
-        answer.getHeader().setFlag(Flags.QR);
-        try (DatagramChannel stranger = DatagramChannel.open().bind(socket(9, 0));
+        byte[] valid = query("n3.fabric.internal A").toWire();
+        Message response = query("n3.fabric.internal A");
+        response.getHeader().setFlag(Flags.QR);
+        try (DatagramChannel nonMember = DatagramChannel.open().bind(socket(9, 0));
                 DatagramChannel member = DatagramChannel.open().bind(socket(2, 0))) {
-            stranger.send(ByteBuffer.wrap(good), socket(1, NameServer.PORT));
-            member.send(ByteBuffer.wrap(answer.toWire()), socket(1, NameServer.PORT));
-            for (int length = 0; length < good.length; length++) {
-                member.send(ByteBuffer.wrap(good, 0, length), socket(1, NameServer.PORT));
+            nonMember.send(ByteBuffer.wrap(valid), socket(1, DnsServer.PORT));
+            member.send(ByteBuffer.wrap(response.toWire()), socket(1, DnsServer.PORT));
+            for (int length = 0; length < valid.length; length++) {
+                member.send(ByteBuffer.wrap(valid, 0, length), socket(1, DnsServer.PORT));
             }
-            // Datagrams are served in their order, so all of those have had their turn after this one.
-            assertEquals("NOERROR #3", ask(2, "n3.fabric.internal A"));
-            for (DatagramChannel channel : List.of(stranger, member)) {
+            // Datagrams are served in order, so all earlier ones have been processed once this query returns.
+            assertEquals("NOERROR #3", resolve(2, "n3.fabric.internal A"));
+            for (DatagramChannel channel : List.of(nonMember, member)) {
                 channel.configureBlocking(false);
                 assertNull(channel.receive(ByteBuffer.allocate(512)));
             }

@@ -22,26 +22,26 @@ import org.xbill.DNS.PTRRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.ReverseMap;
 
-/** The names of one configuration as DNS records. None may be cached, so a change counts at once. Immutable. */
-final class Zone {
+/** The DNS records for the names in one netmap. All have a TTL of 0, so changes take effect immediately. Immutable. */
+final class DnsZone {
     private final Netmap netmap;
     private final Name domain;
     private final Map<Name, List<Record>> records = new HashMap<>();
 
-    /** The node that each name or reverse name stands for. */
+    /** The node for each forward or reverse name. */
     private final Map<Name, Member> nodes = new HashMap<>();
 
     private final Map<Name, List<Endpoint>> upstreams = new HashMap<>();
     private final List<Name> apexes;
 
-    Zone(Netmap netmap) {
+    DnsZone(Netmap netmap) {
         this.netmap = netmap;
         DnsSettings dns = netmap.dnsOrDefault();
         domain = absolute(dns.domain());
-        apexes = NameServer.ownDomains(netmap).stream().map(Zone::absolute).toList();
+        apexes = DnsServer.localDomains(netmap).stream().map(DnsZone::absolute).toList();
 
         for (Member member : netmap.members()) {
-            Name name = whole(member.name().text());
+            Name name = qualify(member.name().text());
             nodes.put(name, member);
             for (Address address : member.addresses()) {
                 add(name, address);
@@ -52,9 +52,9 @@ final class Zone {
         for (DnsRecord record : dns.records()) {
             Address address = record.address();
             if (address == null) {
-                add(new CNAMERecord(whole(record.name().text()), DClass.IN, 0, whole(record.target())));
+                add(new CNAMERecord(qualify(record.name().text()), DClass.IN, 0, qualify(record.target())));
             } else {
-                add(whole(record.name().text()), address);
+                add(qualify(record.name().text()), address);
             }
         }
         dns.upstreams().forEach(upstream -> upstreams.put(absolute(upstream.domain()), upstream.servers()));
@@ -67,7 +67,7 @@ final class Zone {
         return Name.fromConstantString(name + ".");
     }
 
-    private Name whole(String label) {
+    private Name qualify(String label) {
         return Name.fromConstantString(label + "." + domain);
     }
 
@@ -86,48 +86,55 @@ final class Zone {
         records.computeIfAbsent(record.getName(), name -> new ArrayList<>()).add(record);
     }
 
-    /** Whether a name lies in the fabric's domain, or is the reverse name of an address of its pools. */
+    /** Returns whether a name is in the cluster domain or in the reverse zone of a pool. */
     boolean owns(Name name) {
         return apexes.stream().anyMatch(name::subdomain);
     }
 
     /**
-     * Returns the records of a name and type, an alias before those of its node (RFC 1034 section 3.6.2).
+     * Returns the records of a name and type, with a CNAME before its target's records (RFC 1034 section 3.6.2).
      *
-     * @param asker null for this host. Another node is told only of nodes that the access policy lets it reach
-     * @return null if there is no such name
+     * @param requester null for the local host; another node sees only the nodes that the access policy allows it to
+     *     reach
+     * @return null if the name does not exist
      */
-    @Nullable List<Record> find(Name name, int type, @Nullable Member asker) {
-        List<Record> all = records.get(name);
+    @Nullable List<Record> find(Name name, int type, @Nullable Member requester) {
+        List<Record> candidates = records.get(name);
         Member node = nodes.get(name);
-        if (all == null || (asker != null && node != null && !netmap.allowsAnyPort(asker, node))) {
+        if (candidates == null || (requester != null && node != null && !netmap.allowsAnyPort(requester, node))) {
             return null;
         }
-        List<Record> found = new ArrayList<>();
-        for (Record record : all) {
+        List<Record> matches = new ArrayList<>();
+        for (Record record : candidates) {
             if (record instanceof CNAMERecord alias) {
                 List<Record> target =
-                        nodes.containsKey(alias.getTarget()) ? find(alias.getTarget(), type, asker) : null;
-                if (all.size() == 1) {
+                        nodes.containsKey(alias.getTarget()) ? find(alias.getTarget(), type, requester) : null;
+                if (candidates.size() == 1) {
                     return target == null
                             ? null
-                            : Stream.concat(all.stream(), target.stream()).toList();
+                            : Stream.concat(candidates.stream(), target.stream())
+                                    .toList();
                 }
-                // An alias must be its name's only record, so one among several is told by its addresses.
-                Stream.ofNullable(target).flatMap(List::stream).forEach(each -> found.add(each.withName(name)));
+                // A CNAME must be the only record for its name, so flatten it if there are others.
+                Stream.ofNullable(target)
+                        .flatMap(List::stream)
+                        .forEach(resolved -> matches.add(resolved.withName(name)));
             } else if (record.getType() == type) {
-                found.add(record);
+                matches.add(record);
             }
         }
-        return found;
+        return matches;
     }
 
-    /** Returns the node that has an address; null if none has. */
+    /** Returns the node with the given address, or null if there is none. */
     @Nullable Member nodeAt(Address address) {
         return nodes.get(reverse(address));
     }
 
-    /** Returns the servers of the longest private domain that a name lies in; none for a parent of the fabric's own. */
+    /**
+     * Returns the upstream servers of the longest private domain that contains the name. A parent of the cluster domain
+     * does not apply to cluster names.
+     */
     List<Endpoint> upstream(Name name) {
         return upstreams.entrySet().stream()
                 .filter(rule -> name.subdomain(rule.getKey()) && (!owns(name) || owns(rule.getKey())))
@@ -136,14 +143,17 @@ final class Zone {
                 .orElse(List.of());
     }
 
-    /** Returns the name servers that know the nodes which a spoke is not told of; none for any other node. */
+    /**
+     * Returns the hubs' DNS servers, which resolve the nodes missing from a spoke's netmap. Empty unless this node is a
+     * spoke.
+     */
     List<Endpoint> hubs() {
         return netmap.spoke() == null
                 ? List.of()
                 : netmap.members().stream()
                         .filter(Member::isHub)
                         .flatMap(hub -> hub.addresses().stream().limit(1))
-                        .map(address -> new Endpoint(address, NameServer.PORT))
+                        .map(address -> new Endpoint(address, DnsServer.PORT))
                         .toList();
     }
 }
