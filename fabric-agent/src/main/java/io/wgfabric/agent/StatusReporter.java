@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.agent.nat.StunClient;
+import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.agent.wireguard.SiteLines;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
@@ -506,9 +506,10 @@ final class StatusReporter {
      * do.
      */
     private void queryStun(String manager) {
-        InetSocketAddress server = new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), Stun.PORT);
+        InetSocketAddress server =
+                new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), StunCodec.PORT);
         try (DatagramSocket socket = new DatagramSocket()) {
-            StunClient.ask(socket, server, DISCOVERY_INTERVAL)
+            StunClient.query(socket, server, DISCOVERY_INTERVAL)
                     .ifPresent(observed ->
                             discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
         } catch (IOException | IllegalArgumentException e) {

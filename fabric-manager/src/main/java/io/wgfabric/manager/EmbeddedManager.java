@@ -1,6 +1,6 @@
 package io.wgfabric.manager;
 
-import io.wgfabric.agent.nat.Stun;
+import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Limits;
 import io.wgfabric.api.NodeName;
@@ -443,7 +443,7 @@ public final class EmbeddedManager implements AutoCloseable {
                     replicationPort,
                     Settings.DEFAULT_WIREGUARD_PORT,
                     Settings.DEFAULT_WIREGUARD_PORT + 1,
-                    tunnel ? Stun.PORT : 0,
+                    tunnel ? StunCodec.PORT : 0,
                     Settings.DEFAULT_INTERFACE,
                     tunnel);
         }

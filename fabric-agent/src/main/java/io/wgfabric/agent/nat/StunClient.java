@@ -13,46 +13,49 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Asks a STUN server where a socket's datagrams come from. Thread-safe; one socket is for one question at a time. */
+/**
+ * Queries a STUN server for a socket's public endpoint. Thread-safe, but each socket supports only one query at a time.
+ */
 public final class StunClient {
-    /** The time until the request is sent again; each further pause is twice as long (RFC 8489 section 6.2.1). */
-    private static final Duration FIRST_WAIT = Duration.ofMillis(500);
+    /** The initial retransmission timeout, which doubles after each attempt (RFC 8489 section 6.2.1). */
+    private static final Duration INITIAL_RTO = Duration.ofMillis(500);
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private StunClient() {}
 
     /**
-     * Blocks until the answer comes, for at most {@code patience}. Datagrams that others send to the socket meanwhile
-     * are read and dropped.
+     * Sends a Binding request and blocks until the response arrives or the timeout expires. Other datagrams received on
+     * the socket are discarded.
      *
-     * @return nothing if no answer came
-     * @throws IOException if the socket cannot send or read
+     * @return empty on timeout
+     * @throws IOException if the socket cannot send or receive
      */
-    public static Optional<Endpoint> ask(DatagramSocket socket, InetSocketAddress server, Duration patience)
+    public static Optional<Endpoint> query(DatagramSocket socket, InetSocketAddress server, Duration timeout)
             throws IOException {
-        byte[] id = new byte[Stun.TRANSACTION_BYTES];
+        byte[] id = new byte[StunCodec.TRANSACTION_BYTES];
         RANDOM.nextBytes(id);
         Bytes transaction = Bytes.of(id);
-        byte[] request = Stun.request(transaction);
-        long end = System.nanoTime() + patience.toNanos();
-        long wait = FIRST_WAIT.toNanos();
-        while (System.nanoTime() < end) {
+        byte[] request = StunCodec.request(transaction);
+        long deadline = System.nanoTime() + timeout.toNanos();
+        long rtoNanos = INITIAL_RTO.toNanos();
+        while (System.nanoTime() < deadline) {
             socket.send(new DatagramPacket(request, request.length, server));
-            Optional<Endpoint> answer = await(socket, server, transaction, Math.min(end, System.nanoTime() + wait));
-            if (answer.isPresent()) {
-                return answer;
+            Optional<Endpoint> response =
+                    await(socket, server, transaction, Math.min(deadline, System.nanoTime() + rtoNanos));
+            if (response.isPresent()) {
+                return response;
             }
-            wait *= 2;
+            rtoNanos *= 2;
         }
         return Optional.empty();
     }
 
     private static Optional<Endpoint> await(
-            DatagramSocket socket, InetSocketAddress server, Bytes transaction, long until) throws IOException {
-        DatagramPacket packet = new DatagramPacket(new byte[Stun.MAX_BYTES + 1], Stun.MAX_BYTES + 1);
+            DatagramSocket socket, InetSocketAddress server, Bytes transaction, long deadline) throws IOException {
+        DatagramPacket packet = new DatagramPacket(new byte[StunCodec.MAX_BYTES + 1], StunCodec.MAX_BYTES + 1);
         while (true) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
+            long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (millis <= 0) {
                 return Optional.empty();
             }
@@ -65,7 +68,7 @@ public final class StunClient {
             }
             if (packet.getSocketAddress().equals(server)) {
                 byte[] datagram = Arrays.copyOf(packet.getData(), packet.getLength());
-                Optional<Endpoint> mapped = Stun.mapped(datagram, transaction);
+                Optional<Endpoint> mapped = StunCodec.mappedAddress(datagram, transaction);
                 if (mapped.isPresent()) {
                     return mapped;
                 }

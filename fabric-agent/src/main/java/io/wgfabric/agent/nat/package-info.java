@@ -1,4 +1,4 @@
-/** Finds the address at which others see a node behind address translation, so that nodes can reach each other. */
+/** STUN support for NAT traversal, with which a node discovers its public address. */
 @NullMarked
 package io.wgfabric.agent.nat;
 

@@ -1,4 +1,4 @@
-/** Tests of address translation: STUN. */
+/** Tests for STUN-based NAT traversal. */
 @NullMarked
 package io.wgfabric.agent.nat;
 

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.nat.Stun;
+import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.core.manager.RateLimiter;
@@ -64,7 +64,7 @@ final class StunServer implements AutoCloseable {
     }
 
     private void serve() {
-        ByteBuffer buffer = ByteBuffer.allocate(Stun.MAX_BYTES + 1);
+        ByteBuffer buffer = ByteBuffer.allocate(StunCodec.MAX_BYTES + 1);
         while (channel.isOpen()) {
             try {
                 buffer.clear();
@@ -88,7 +88,7 @@ final class StunServer implements AutoCloseable {
             return;
         }
         Endpoint source = new Endpoint(Address.of(from.getAddress()), from.getPort());
-        Optional<byte[]> answer = Stun.answer(datagram, source);
+        Optional<byte[]> answer = StunCodec.respond(datagram, source);
         if (answer.isPresent() && limit.tryAcquire(source.address().toString()) && inAll.tryAcquire("all")) {
             send(answer.get(), from);
         }

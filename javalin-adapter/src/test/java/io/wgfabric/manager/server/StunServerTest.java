@@ -3,8 +3,8 @@ package io.wgfabric.manager.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.nat.Stun;
 import io.wgfabric.agent.nat.StunClient;
+import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Endpoint;
@@ -34,7 +34,7 @@ class StunServerTest {
     void clientLearnsWhereItsDatagramsComeFrom() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket socket = socket("127.0.0.1")) {
-            Optional<Endpoint> seen = StunClient.ask(socket, at("127.0.0.1", server.port()), PATIENCE);
+            Optional<Endpoint> seen = StunClient.query(socket, at("127.0.0.1", server.port()), PATIENCE);
 
             assertEquals(Optional.of(new Endpoint(Address.parse("127.0.0.1"), socket.getLocalPort())), seen);
         }
@@ -47,7 +47,7 @@ class StunServerTest {
                 int port;
                 try (StunServer server = StunServer.start("127.0.0.2", 0)) {
                     port = server.port();
-                    assertTrue(StunClient.ask(client, at("127.0.0.2", port), PATIENCE)
+                    assertTrue(StunClient.query(client, at("127.0.0.2", port), PATIENCE)
                             .isPresent());
                 }
                 new DatagramSocket(at("127.0.0.2", port)).close();
@@ -66,7 +66,7 @@ class StunServerTest {
                 stranger.send(new DatagramPacket(noise, noise.length - i, client));
             }
 
-            assertTrue(StunClient.ask(socket, at("127.0.0.1", server.port()), PATIENCE)
+            assertTrue(StunClient.query(socket, at("127.0.0.1", server.port()), PATIENCE)
                     .isPresent());
         }
     }
@@ -77,7 +77,7 @@ class StunServerTest {
                 DatagramSocket socket = socket("127.0.0.1")) {
             assertEquals(
                     Optional.empty(),
-                    StunClient.ask(socket, at("127.0.0.1", silent.getLocalPort()), Duration.ofMillis(700)));
+                    StunClient.query(socket, at("127.0.0.1", silent.getLocalPort()), Duration.ofMillis(700)));
         }
     }
 
@@ -86,9 +86,9 @@ class StunServerTest {
     void sourceThatAsksTooMuchIsNotAnswered() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket socket = socket("127.0.0.1")) {
-            byte[] request = Stun.request(Bytes.of(new byte[Stun.TRANSACTION_BYTES]));
+            byte[] request = StunCodec.request(Bytes.of(new byte[StunCodec.TRANSACTION_BYTES]));
             InetSocketAddress to = at("127.0.0.1", server.port());
-            DatagramPacket answer = new DatagramPacket(new byte[Stun.MAX_BYTES], Stun.MAX_BYTES);
+            DatagramPacket answer = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
             socket.setSoTimeout(300);
             long began = System.nanoTime();
             int answered = 0;
