@@ -1,9 +1,9 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.paths.Echoes;
-import io.wgfabric.agent.paths.Path;
-import io.wgfabric.agent.paths.Paths;
-import io.wgfabric.agent.paths.Signals;
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PathSignaler;
+import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
@@ -78,9 +78,9 @@ public final class Agent implements AutoCloseable {
 
     private volatile boolean closed;
 
-    private final Paths paths = new Paths();
-    private final Echoes prober = new Echoes();
-    private final Signals signaler = new Signals();
+    private final PathSelector paths = new PathSelector();
+    private final PingProber prober = new PingProber();
+    private final PathSignaler signaler = new PathSignaler();
     private final RoamingDetector roaming = new RoamingDetector();
     private final HostConfigurator host;
     private final RouteConfigFactory routing;
@@ -319,7 +319,7 @@ public final class Agent implements AutoCloseable {
             }
             receiveLeaveSignals(netmap, self);
             ReconcileScope.PeerSubset subset =
-                    scope.next(netmap, self, paths.restless(), paths.unmet(), System.nanoTime());
+                    scope.next(netmap, self, paths.unstable(), paths.unconnected(), System.nanoTime());
             if (subset != null && subset.idle()) {
                 scope.markConverged(netmap);
                 return scope.untilResync(System.nanoTime());
@@ -340,7 +340,7 @@ public final class Agent implements AutoCloseable {
         advanceKeyRotation(self, actual);
         pskCache.sync(netmap, self);
         Instant now = clock.instant();
-        var unused = paths.decide(netmap, self, actual, prober::of, now);
+        var unused = paths.select(netmap, self, actual, prober::result, now);
         probeAndSignal(netmap);
         return applyAll(netmap, self, actual, now);
     }
@@ -353,7 +353,7 @@ public final class Agent implements AutoCloseable {
         if (cached != null
                 && subset.removed().isEmpty()
                 && !targets.isEmpty()
-                && paths.welcome(netmap, targets, self, clock.instant())) {
+                && paths.addNewPeers(netmap, targets, self, clock.instant())) {
             // Skip the read: userspace WireGuard can only dump all peers at once, and it has no entries for these yet.
             pskCache.sync(netmap, self);
             return applySubset(subset, netmap, self, cached, clock.instant());
@@ -367,13 +367,13 @@ public final class Agent implements AutoCloseable {
         }
         pskCache.sync(netmap, self);
         // A relay's allowed IPs include the addresses of the peers that it relays.
-        boolean needsFullPass =
-                subset.removed().stream().anyMatch(member -> paths.chosen().get(member.id()) instanceof Path.Relayed);
+        boolean needsFullPass = subset.removed().stream()
+                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.Relayed);
         subset.removed().stream()
                 .map(Netmap.Member::id)
                 .filter(id -> netmap.member(id).isEmpty())
-                .forEach(paths::forget);
-        needsFullPass |= paths.decide(netmap, subset.evaluated(), self, actual, prober::of, now);
+                .forEach(paths::remove);
+        needsFullPass |= paths.select(netmap, subset.evaluated(), self, actual, prober::result, now);
         probeAndSignal(netmap);
         return needsFullPass
                 ? applyAll(netmap, self, tunnel.read(), now)
@@ -398,7 +398,7 @@ public final class Agent implements AutoCloseable {
         if (plan.settles()) {
             scope.markConverged(netmap);
         }
-        return ReconcileScheduler.min(paths.pause(), scope.untilResync(System.nanoTime()));
+        return ReconcileScheduler.min(paths.nextDelay(), scope.untilResync(System.nanoTime()));
     }
 
     /**
@@ -406,8 +406,8 @@ public final class Agent implements AutoCloseable {
      * exist.
      */
     private void probeAndSignal(Netmap netmap) {
-        prober.ask(netmap, paths.watched(), paths.doubted());
-        signaler.leave(paths.left().stream()
+        prober.probe(netmap, paths.monitored(), paths.suspected());
+        signaler.sendLeave(paths.abandoned().stream()
                 .flatMap(node -> netmap.member(node).stream())
                 .flatMap(member -> member.addresses().stream().limit(1))
                 .toList());
@@ -416,7 +416,7 @@ public final class Agent implements AutoCloseable {
     private DesiredNetwork desired(Netmap netmap, Netmap.Member self, @Nullable NodeId exit) {
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
         DesiredNetworkFactory.LocalContext context = new DesiredNetworkFactory.LocalContext(
-                paths.chosen(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
+                paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
         return networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, keys, context));
     }
 
@@ -429,7 +429,7 @@ public final class Agent implements AutoCloseable {
             reporter.onAddressChange();
         }
         if (roaming.isAnnouncing(now)) {
-            signaler.greet(observed.connectedPeers());
+            signaler.sendAnnounce(observed.connectedPeers());
         }
         DesiredNetwork desired = handshakes.pace(desired(netmap, self, routing.loadExitNode(self)), actual, now);
         Plan plan = Reconciler.reconcile(desired, actual, now);
@@ -448,7 +448,7 @@ public final class Agent implements AutoCloseable {
         boolean linksUnchanged =
                 !actual.spare().exists() && plan.changes().stream().allMatch(Change.PeerChange.class::isInstance);
         cachedLinks = linksUnchanged ? actual.only(Set.of()) : null;
-        scheduler.sleep(paths.untilMove(clock.instant()));
+        scheduler.sleep(paths.untilSwitch(clock.instant()));
         try {
             tunnel.apply(plan.changes());
         } finally {
@@ -460,7 +460,7 @@ public final class Agent implements AutoCloseable {
         host.reconcile(netmap, self, networks.hasHostInterface());
         ReconcileStatus before = reporter.status();
         ReconcileStatus after =
-                before.after(netmap.stateVersion(), plan, PeerStats.of(netmap, paths.chosen(), actual, now), now);
+                before.after(netmap.stateVersion(), plan, PeerStats.of(netmap, paths.selected(), actual, now), now);
         reporter.report(after, netmap.isRotating());
         if (plan.changes().isEmpty()) {
             publishNextKey(self, actual);
@@ -472,13 +472,13 @@ public final class Agent implements AutoCloseable {
                 scope.markConverged(netmap);
             }
             return roaming.isAnnouncing(now)
-                    ? ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, paths.pause())
-                    : paths.pause();
+                    ? ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, paths.nextDelay())
+                    : paths.nextDelay();
         }
         if (netmap.isRotating()) {
             scheduler.markUrgent();
         }
-        return ReconcileScheduler.min(scheduler.nextPollDelay(!after.hasSameProgress(before)), paths.pause());
+        return ReconcileScheduler.min(scheduler.nextPollDelay(!after.hasSameProgress(before)), paths.nextDelay());
     }
 
     /** Applies the routing rules. A failure is logged once and does not affect the rest of the pass. */
@@ -499,11 +499,11 @@ public final class Agent implements AutoCloseable {
         if (self.addresses().isEmpty()) {
             return;
         }
-        Set<Address> senders = signaler.heard(self.addresses().get(0));
+        Set<Address> senders = signaler.receiveLeaves(self.addresses().get(0));
         if (!senders.isEmpty()) {
             netmap.members().stream()
                     .filter(member -> member.addresses().stream().anyMatch(senders::contains))
-                    .forEach(member -> paths.leftBy(member.id()));
+                    .forEach(member -> paths.onPeerLeft(member.id()));
         }
     }
 

@@ -1,11 +1,11 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.names.DnsServer;
-import io.wgfabric.agent.paths.Candidate;
-import io.wgfabric.agent.paths.Echo;
-import io.wgfabric.agent.paths.Path;
-import io.wgfabric.agent.paths.Paths;
-import io.wgfabric.agent.paths.Signals;
+import io.wgfabric.agent.paths.EndpointCandidate;
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PathSignaler;
+import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
@@ -46,14 +46,14 @@ final class DesiredNetworkFactory {
      * The local inputs to the desired state, in addition to the netmap and the node's keys.
      *
      * @param paths the path to every other node
-     * @param hub see {@link Paths#hub}
+     * @param hub see {@link PathSelector#hub}
      * @param mtu the interface MTU
      * @param attached the subnets directly attached to other interfaces, which are never routed through a peer
      * @param exit the exit node, or null for none
      * @param psk looks up a pair's PSK, and returns null if it is unknown
      */
     record LocalContext(
-            Map<NodeId, Path> paths,
+            Map<NodeId, PeerPath> paths,
             @Nullable NodeId hub,
             int mtu,
             Collection<Prefix> attached,
@@ -73,8 +73,8 @@ final class DesiredNetworkFactory {
     /** @param attached see {@link LocalContext} */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
         ActualNetwork absent = new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
-        Paths paths = new Paths();
-        Map<NodeId, Path> initialPaths = paths.decide(netmap, self, absent, node -> Echo.NONE, Instant.EPOCH);
+        PathSelector paths = new PathSelector();
+        Map<NodeId, PeerPath> initialPaths = paths.select(netmap, self, absent, node -> PingResult.NONE, Instant.EPOCH);
         return of(
                 netmap,
                 self,
@@ -97,11 +97,12 @@ final class DesiredNetworkFactory {
                 .forEach(device -> routed.addAll(withoutAttached(routes(device), context)));
         List<DesiredPeer> peers = new ArrayList<>();
         for (Member member : netmap.members()) {
-            Path path = context.paths().get(member.id());
+            PeerPath path = context.paths().get(member.id());
             if (path != null) {
                 routed.addAll(routesVia(member, path, context));
             }
-            Path.Direct direct = path instanceof Path.Relayed relayed ? relayed.attempt() : (Path.Direct) path;
+            PeerPath.Direct direct =
+                    path instanceof PeerPath.Relayed relayed ? relayed.attempt() : (PeerPath.Direct) path;
             if (direct != null) {
                 Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
                 peers.add(peer(self, member, direct, allowed, slot -> psk(self, member, slot, keys, context.psk())));
@@ -128,11 +129,11 @@ final class DesiredNetworkFactory {
             prefixes.addAll(routesViaHub(netmap, self, context));
         }
         for (Member member : netmap.members()) {
-            Path path = context.paths().get(member.id());
+            PeerPath path = context.paths().get(member.id());
             if (path == null) {
                 continue;
             }
-            NodeId nextHop = path instanceof Path.Relayed relayed ? relayed.via() : member.id();
+            NodeId nextHop = path instanceof PeerPath.Relayed relayed ? relayed.via() : member.id();
             Set<Prefix> prefixes = allowedIps.computeIfAbsent(nextHop, id -> new TreeSet<>());
             prefixes.addAll(routesVia(member, path, context));
             if (context.hub() == null || member.isHub()) {
@@ -141,10 +142,10 @@ final class DesiredNetworkFactory {
         }
         for (Member device : netmap.devices()) {
             NodeId gateway = device.gateway();
-            Path path = gateway == null ? null : context.paths().get(gateway);
+            PeerPath path = gateway == null ? null : context.paths().get(gateway);
             if (path != null) {
                 Set<Prefix> prefixes = allowedIps.computeIfAbsent(
-                        path instanceof Path.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
+                        path instanceof PeerPath.Relayed relayed ? relayed.via() : gateway, id -> new TreeSet<>());
                 device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
                 prefixes.addAll(withoutAttached(routes(device), context));
             }
@@ -160,8 +161,8 @@ final class DesiredNetworkFactory {
      * Returns the subnet routes that are reached through a node. The default route is included only for the selected
      * exit node, and only on a direct path, because a relay has its own default route.
      */
-    private static List<Prefix> routesVia(Member member, Path path, LocalContext context) {
-        boolean useAsExit = member.id().equals(context.exit()) && path instanceof Path.Direct;
+    private static List<Prefix> routesVia(Member member, PeerPath path, LocalContext context) {
+        boolean useAsExit = member.id().equals(context.exit()) && path instanceof PeerPath.Direct;
         return routes(member).stream()
                 .filter(route -> route.length() == 0 ? useAsExit : !context.isAttached(route))
                 .toList();
@@ -176,7 +177,7 @@ final class DesiredNetworkFactory {
 
     /** Returns the forwarding configuration of this node, for relaying and for its subnet routes. */
     static Forwarding.Duty forwarding(Netmap netmap, Member self) {
-        boolean relays = Paths.forwards(self) || self.isGateway();
+        boolean relays = PathSelector.canRelay(self) || self.isGateway();
         List<Prefix> relayedRoutes = netmap.members().stream()
                 .filter(member -> relays && !member.id().equals(self.id()))
                 .flatMap(member -> routes(member).stream())
@@ -210,7 +211,7 @@ final class DesiredNetworkFactory {
                 subnets,
                 self.isHub() ? transit : List.of(),
                 self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
-                Set.of(Signals.PORT, DnsServer.PORT),
+                Set.of(PathSignaler.PORT, DnsServer.PORT),
                 gateways == null ? List.of() : gateways.addresses(),
                 belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
     }
@@ -308,11 +309,11 @@ final class DesiredNetworkFactory {
     private static DesiredPeer peer(
             Member self,
             Member member,
-            Path.Direct path,
+            PeerPath.Direct path,
             Set<Prefix> allowed,
             Function<InterfaceSlot, @Nullable PresharedKey> psk) {
         boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || preparesSpare(self);
-        Candidate candidate = path.candidate();
+        EndpointCandidate candidate = path.candidate();
         return new DesiredPeer(
                 member.id().text(),
                 allowed,

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.paths.Echoes;
+import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -275,7 +275,7 @@ public record LocalStatus(
             return peer;
         }
         try {
-            Duration roundTrip = Echoes.roundTrip(peer.addresses().get(0).toInetAddress());
+            Duration roundTrip = PingProber.ping(peer.addresses().get(0).toInetAddress());
             return peer.withRoundTrip(roundTrip.toNanos() / NANOS_PER_MILLI);
         } catch (IOException e) {
             return peer;

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.paths.Path;
+import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.NodeId;
@@ -32,11 +32,11 @@ record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<PairReport>
     }
 
     /** @param paths the current path to each other node in the netmap */
-    static PeerStats of(Netmap netmap, Map<NodeId, Path> paths, ActualNetwork actual, Instant now) {
+    static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
         List<PairReport> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
-            Path path = paths.get(member.id());
-            if (path instanceof Path.Relayed relayed) {
+            PeerPath path = paths.get(member.id());
+            if (path instanceof PeerPath.Relayed relayed) {
                 reports.add(PairReport.relayed(member.id(), relayed.via()));
             } else if (path != null) {
                 Stream<ActualPeer> entries = Stream.of(

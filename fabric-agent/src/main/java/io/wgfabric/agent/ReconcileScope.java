@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.paths.Paths;
+import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.wireguard.Packets;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
@@ -94,15 +94,15 @@ final class ReconcileScope {
      * Returns the peers to reconcile now, or null for a full pass. The next pass is a full one unless
      * {@link #markConverged} is called first.
      *
-     * @param unstable see {@link Paths#restless}
-     * @param unconnected see {@link Paths#unmet}
+     * @param unstable see {@link PathSelector#unstable}
+     * @param unconnected see {@link PathSelector#unconnected}
      */
     @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unstable, Set<NodeId> unconnected, long now) {
         Netmap before = converged;
         converged = null;
         int nodeCount = current.members().size();
         Duration period = self.isPlainPeer()
-                ? ReconcileScheduler.min(Paths.askedAfter(nodeCount), MAX_FULL_PASS_INTERVAL)
+                ? ReconcileScheduler.min(PathSelector.idleProbeInterval(nodeCount), MAX_FULL_PASS_INTERVAL)
                 : ReconcileScheduler.RESYNC_INTERVAL;
         boolean resync = untilResync(now).isZero();
         boolean fullPass = fullPassRequested.getAndSet(false)
@@ -152,7 +152,8 @@ final class ReconcileScope {
         diff(before.members(), current.members(), removed, changed);
         // Initial handshakes are rate-limited across all peers, so initiating one requires a full pass.
         if (removed.stream().anyMatch(member -> affectsOthers(member, self))
-                || changed.stream().anyMatch(member -> affectsOthers(member, self) || Paths.initiates(self, member))) {
+                || changed.stream()
+                        .anyMatch(member -> affectsOthers(member, self) || PathSelector.initiates(self, member))) {
             return null;
         }
         changed.forEach(member -> selected.add(member.id()));

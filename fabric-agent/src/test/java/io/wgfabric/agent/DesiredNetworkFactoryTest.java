@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.paths.Path;
-import io.wgfabric.agent.paths.Paths;
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.Forwarding;
@@ -81,7 +81,7 @@ class DesiredNetworkFactoryTest {
 
     /** Returns a context with no hub and no PSKs. */
     private static DesiredNetworkFactory.LocalContext context(
-            Map<NodeId, Path> paths, List<Prefix> attached, @Nullable NodeId exit) {
+            Map<NodeId, PeerPath> paths, List<Prefix> attached, @Nullable NodeId exit) {
         return new DesiredNetworkFactory.LocalContext(paths, null, 1400, attached, exit, pair -> null);
     }
 
@@ -126,8 +126,8 @@ class DesiredNetworkFactoryTest {
     void unreachableNodeInitiatesHandshake() {
         Member behindNat = member(2, otherKeys, List.of(), null);
         Member reachable = member(1, ownKeys.publicKeys(), underlay(1), null);
-        assertEquals(false, Paths.initiates(reachable, behindNat));
-        assertEquals(true, Paths.initiates(behindNat, reachable));
+        assertEquals(false, PathSelector.initiates(reachable, behindNat));
+        assertEquals(true, PathSelector.initiates(behindNat, reachable));
     }
 
     @ParameterizedTest
@@ -139,9 +139,9 @@ class DesiredNetworkFactoryTest {
             for (Phase peerPhase : new Phase[] {null, phase}) {
                 Member first = member(1, ownKeys.publicKeys(), underlay(1), ownPhase);
                 Member second = member(2, otherKeys, underlay(2), peerPhase);
-                assertNotEquals(Paths.initiates(first, second), Paths.initiates(second, first));
+                assertNotEquals(PathSelector.initiates(first, second), PathSelector.initiates(second, first));
                 if (ownPhase != null && peerPhase == null) {
-                    assertEquals(true, Paths.initiates(second, first));
+                    assertEquals(true, PathSelector.initiates(second, first));
                 }
             }
         }
@@ -225,8 +225,8 @@ class DesiredNetworkFactoryTest {
                 ownKeys,
                 context(
                         Map.of(
-                                relay.id(), new Path.Direct(null, true, 25),
-                                behindNat.id(), new Path.Relayed(relay.id(), new Path.Direct(null, false, 0))),
+                                relay.id(), new PeerPath.Direct(null, true, 25),
+                                behindNat.id(), new PeerPath.Relayed(relay.id(), new PeerPath.Direct(null, false, 0))),
                         List.of(),
                         null));
         assertEquals(
@@ -265,7 +265,7 @@ class DesiredNetworkFactoryTest {
                 self,
                 ownKeys,
                 new DesiredNetworkFactory.LocalContext(
-                        Map.of(other.id(), new Path.Direct(null, true, 25)),
+                        Map.of(other.id(), new PeerPath.Direct(null, true, 25)),
                         null,
                         1400,
                         List.of(),
@@ -285,7 +285,7 @@ class DesiredNetworkFactoryTest {
                         self,
                         keys,
                         new DesiredNetworkFactory.LocalContext(
-                                Map.of(other.id(), new Path.Direct(null, true, 25)),
+                                Map.of(other.id(), new PeerPath.Direct(null, true, 25)),
                                 null,
                                 1400,
                                 List.of(),
@@ -351,7 +351,7 @@ class DesiredNetworkFactoryTest {
                 self,
                 ownKeys,
                 context(
-                        Map.of(router.id(), new Path.Direct(null, true, 25)),
+                        Map.of(router.id(), new PeerPath.Direct(null, true, 25)),
                         List.of(shared, Prefix.parse("172.20.0.0/16")),
                         null));
         assertEquals(
@@ -385,7 +385,7 @@ class DesiredNetworkFactoryTest {
         Member first = exitNode(2);
         Member second = exitNode(3);
         Netmap netmap = netmap(self, first, second);
-        Path.Direct direct = new Path.Direct(null, true, 25);
+        PeerPath.Direct direct = new PeerPath.Direct(null, true, 25);
         Prefix defaultRoute = Prefix.parse("0.0.0.0/0");
 
         DesiredNetwork withoutExit = DesiredNetworkFactory.of(
@@ -407,7 +407,7 @@ class DesiredNetworkFactoryTest {
                 self,
                 ownKeys,
                 context(
-                        Map.of(first.id(), direct, second.id(), new Path.Relayed(first.id(), direct)),
+                        Map.of(first.id(), direct, second.id(), new PeerPath.Relayed(first.id(), direct)),
                         List.of(),
                         second.id()));
         assertTrue(relayed.peers().stream().noneMatch(DesiredNetworkFactoryTest::hasDefaultRoute));

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.paths.Echo;
-import io.wgfabric.agent.paths.Paths;
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.Change;
@@ -238,7 +238,7 @@ class KeyRotationCrashTest {
                     node.self(),
                     node.stored,
                     new DesiredNetworkFactory.LocalContext(
-                            new Paths().decide(node.netmap, node.self(), actual, other -> Echo.NONE, NOW),
+                            new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW),
                             null,
                             1420,
                             List.of(),

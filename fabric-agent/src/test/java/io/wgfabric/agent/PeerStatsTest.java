@@ -3,7 +3,7 @@ package io.wgfabric.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.agent.paths.Path;
+import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.ActualPlane;
@@ -112,11 +112,11 @@ class PeerStatsTest {
         // The main interface has entries for members 1 and 2. The spare interface has a session with member 2.
         ActualNetwork actual = new ActualNetwork(
                 slot(peer(NOW.minusSeconds(70), 1, 1), peer(null, 1, 1)), slot(peer(NOW.minusSeconds(9), 1, 1)));
-        Path direct = new Path.Direct(null, false, 0);
-        Map<NodeId, Path> paths = Map.of(
+        PeerPath direct = new PeerPath.Direct(null, false, 0);
+        Map<NodeId, PeerPath> paths = Map.of(
                 NodeId.of(1), direct,
                 NodeId.of(2), direct,
-                NodeId.of(3), new Path.Relayed(NodeId.of(1), null),
+                NodeId.of(3), new PeerPath.Relayed(NodeId.of(1), null),
                 NodeId.of(4), direct);
 
         assertEquals(

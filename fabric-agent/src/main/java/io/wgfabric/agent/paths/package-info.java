@@ -1,4 +1,4 @@
-/** Decides which path the packets of each pair take: direct, or through a node that both reach. */
+/** Selects the path to each peer: direct, or through a relay that both ends can reach. */
 @NullMarked
 package io.wgfabric.agent.paths;
 

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The nodes that may forward for others: hubs that everybody can reach. Both ends of a pair must choose the same one,
- * since a source address is accepted from one peer only; so all choose in one order that follows from the ids alone,
- * and spreads the pairs (rendezvous hashing, Thaler and Ravishankar 1998).
+ * Selects relays from the hubs that are not behind a NAT. Both ends of a pair must select the same relay, because
+ * WireGuard accepts a source address from only one peer. The order therefore depends only on node IDs, and spreads
+ * pairs across relays by rendezvous hashing (Thaler and Ravishankar, 1998).
  */
-final class Relays {
+final class RelaySelector {
     private static final long FNV_OFFSET = 0xcbf2_9ce4_8422_2325L;
     private static final long FNV_PRIME = 0x0000_0100_0000_01b3L;
 
@@ -23,35 +23,35 @@ final class Relays {
 
     private final List<NodeId> relays;
 
-    Relays(Netmap netmap) {
+    RelaySelector(Netmap netmap) {
         relays = netmap.members().stream()
-                .filter(member -> member.isHub() && !Candidate.isBehindNat(member))
+                .filter(member -> member.isHub() && !EndpointCandidate.isBehindNat(member))
                 .map(Member::id)
                 .sorted()
                 .toList();
     }
 
-    /** Returns the relays with the lowest ids, at most this many. */
+    /** Returns up to {@code count} relays with the lowest IDs. */
     List<NodeId> first(int count) {
         return relays.stream().limit(count).toList();
     }
 
     /**
-     * Returns the relay of a pair: the first one in the pair's order that is alive; if none is, the first one. Empty if
-     * there is no relay at all.
+     * Returns the first live relay in the pair's hash order, or the first relay if none is alive. Empty if there are no
+     * relays.
      */
-    Optional<NodeId> between(NodeId one, NodeId other, Predicate<NodeId> isAlive) {
-        String pair = one.compareTo(other) < 0 ? one.text() + other.text() : other.text() + one.text();
+    Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
+        String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();
         List<NodeId> ordered = relays.stream()
-                .filter(relay -> !relay.equals(one) && !relay.equals(other))
+                .filter(relay -> !relay.equals(a) && !relay.equals(b))
                 .sorted(Comparator.comparingLong((NodeId relay) -> hash(relay.text() + pair))
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
         return first(ordered, isAlive);
     }
 
-    /** Returns the hub of a node that talks to hubs alone: the lowest id that is alive; if none is, the lowest. */
-    Optional<NodeId> hubOf(NodeId spoke, Predicate<NodeId> isAlive) {
+    /** Returns a spoke's hub: the live hub with the lowest ID, or the hub with the lowest ID if none is alive. */
+    Optional<NodeId> hubFor(NodeId spoke, Predicate<NodeId> isAlive) {
         return first(relays.stream().filter(relay -> !relay.equals(spoke)).toList(), isAlive);
     }
 
@@ -63,12 +63,12 @@ final class Relays {
     }
 
     /**
-     * Computes FNV-1a, then the last step of MurmurHash3, since the order needs every bit to depend on every character.
+     * Computes FNV-1a followed by the MurmurHash3 finalizer, so that every output bit depends on every input character.
      */
     private static long hash(String text) {
         long hash = FNV_OFFSET;
-        for (byte each : text.getBytes(StandardCharsets.US_ASCII)) {
-            hash = (hash ^ (each & 0xff)) * FNV_PRIME;
+        for (byte octet : text.getBytes(StandardCharsets.US_ASCII)) {
+            hash = (hash ^ (octet & 0xff)) * FNV_PRIME;
         }
         hash = (hash ^ hash >>> 33) * MIX_1;
         hash = (hash ^ hash >>> 33) * MIX_2;

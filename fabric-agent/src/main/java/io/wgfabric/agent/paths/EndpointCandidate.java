@@ -1,0 +1,113 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An endpoint at which a node may be reachable (RFC 8445 section 5.1.1).
+ *
+ * @param spare the endpoint of its spare interface, or null if its NAT port is unknown
+ */
+public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
+    /** The maximum number of candidates. Any more would be tried too late to be useful. */
+    private static final int MAX_CANDIDATES = 4;
+
+    /** The first byte of 2000::/3, the allocated global unicast range (RFC 4291 section 2.4). */
+    private static final int GLOBAL_UNICAST_PREFIX = 0x20;
+
+    private static final int GLOBAL_UNICAST_MASK = 0xe0;
+
+    private static EndpointCandidate host(Member other, Address address) {
+        return new EndpointCandidate(
+                new Endpoint(address, other.endpoints().port(InterfaceSlot.MAIN)),
+                new Endpoint(address, other.endpoints().port(InterfaceSlot.SPARE)));
+    }
+
+    /** Returns whether a node is presumed unable to accept inbound handshakes. */
+    static boolean isBehindNat(Member member) {
+        return member.endpoints().reflexive() != null
+                || member.endpoints().addresses().isEmpty();
+    }
+
+    /** Returns whether both nodes are behind the same NAT, and therefore probably on the same LAN. */
+    static boolean shareNat(Member self, Member other) {
+        NodeEndpoints.ReflexiveCandidate ours = self.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
+        return ours != null
+                && theirs != null
+                && ours.endpoint().address().equals(theirs.endpoint().address());
+    }
+
+    /** Returns whether hole punching can succeed, which it cannot if both NATs use endpoint-dependent mapping. */
+    static boolean canHolePunch(Member self, Member other) {
+        NodeEndpoints.ReflexiveCandidate ours = self.endpoints().reflexive();
+        NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
+        return ours == null || theirs == null || ours.independent() || theirs.independent();
+    }
+
+    /**
+     * Returns the candidates for reaching the other node in RFC 8445 priority order: host addresses before reflexive
+     * ones. Private addresses behind a different NAT are omitted, because locally they would belong to another host.
+     *
+     * @param isOverlay matches overlay addresses, which would route the tunnel through itself
+     */
+    static List<EndpointCandidate> of(Member self, Member other, Predicate<Address> isOverlay) {
+        List<EndpointCandidate> candidates = new ArrayList<>();
+        boolean differentNats = isBehindNat(self) && isBehindNat(other) && !shareNat(self, other);
+        for (Address address : other.endpoints().addresses()) {
+            if (isRemoteUnicast(address, isOverlay)
+                    && supportsFamily(self, address)
+                    && (!differentNats || (isGlobalV6(address) && hasGlobalV6(self)))) {
+                candidates.add(host(other, address));
+            }
+        }
+        NodeEndpoints.ReflexiveCandidate reflexive = other.endpoints().reflexive();
+        if (reflexive != null
+                && isRemoteUnicast(reflexive.endpoint().address(), isOverlay)
+                && canHolePunch(self, other)) {
+            candidates.add(new EndpointCandidate(reflexive.endpoint(), null));
+        }
+        return candidates.stream().limit(MAX_CANDIDATES).toList();
+    }
+
+    /**
+     * Returns whether an address can belong to another host. Nodes report their own addresses and could claim a
+     * loopback or multicast address.
+     */
+    private static boolean isRemoteUnicast(Address address, Predicate<Address> isOverlay) {
+        InetAddress host = address.toInetAddress();
+        return !host.isLoopbackAddress()
+                && !host.isAnyLocalAddress()
+                && !host.isMulticastAddress()
+                && !isOverlay.test(address);
+    }
+
+    /**
+     * Returns whether this node has an address of the same family. A node with no known addresses may use any family.
+     */
+    private static boolean supportsFamily(Member self, Address address) {
+        List<Address> localAddresses = self.endpoints().addresses();
+        return localAddresses.isEmpty() || localAddresses.stream().anyMatch(local -> local.isV4() == address.isV4());
+    }
+
+    private static boolean hasGlobalV6(Member member) {
+        return member.endpoints().addresses().stream().anyMatch(EndpointCandidate::isGlobalV6);
+    }
+
+    private static boolean isGlobalV6(Address address) {
+        return !address.isV4()
+                && (address.toInetAddress().getAddress()[0] & GLOBAL_UNICAST_MASK) == GLOBAL_UNICAST_PREFIX;
+    }
+
+    public @Nullable Endpoint on(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? main : spare;
+    }
+}

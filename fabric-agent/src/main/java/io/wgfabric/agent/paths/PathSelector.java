@@ -1,0 +1,283 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects a direct or relayed path to each peer. Both ends decide independently from the same netmap and their
+ * WireGuard state, and reach the same result without negotiation. Not thread-safe; the caller supplies the time.
+ *
+ * <p>If either end is reachable, the path starts direct and uses a relay only while there is no session. If both ends
+ * are behind NATs, it starts relayed and both ends attempt hole punching. One starts slightly later than the other, so
+ * that each opens its own NAT and their handshakes do not collide. Both switch to the direct path once a session
+ * exists, and fall back to the relay when it goes silent.
+ */
+public final class PathSelector {
+    /** How long a direct path may lack a session before it falls back to a relay. */
+    static final Duration DIRECT_TIMEOUT = Duration.ofSeconds(15);
+
+    /**
+     * How long each candidate is tried: WireGuard's REKEY_TIMEOUT plus a margin for an end that starts late. This
+     * allows one retry if the first handshakes collide.
+     */
+    static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(8);
+
+    /** The initiator's head start during hole punching. */
+    static final Duration HEAD_START = Duration.ofMillis(300);
+
+    /** The time after a handshake at which both ends independently decide to switch to the new session. */
+    static final Duration SWITCH_DELAY = Duration.ofMillis(250);
+
+    /** The time between that decision and the switch, which lets the slower end catch up. */
+    static final Duration SWITCH_GRACE = Duration.ofMillis(150);
+
+    /**
+     * The time that WireGuard gets to send the {@linkplain PathSignaler leave signal} before the peer entry is removed.
+     */
+    private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
+
+    /** The keepalive interval, shorter than the 30 s UDP mapping timeout of the strictest NATs. */
+    static final int KEEPALIVE_SECONDS = 25;
+
+    /** The maximum interval between path evaluations. */
+    static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+
+    private final Map<NodeId, PeerPathState> states = new HashMap<>();
+    private Map<NodeId, PeerPath> selected = new LinkedHashMap<>();
+    private Set<NodeId> unstable = new HashSet<>();
+
+    /** The peers that should have a direct session, or are attempting one, but have none. */
+    private final Set<NodeId> unconnected = new HashSet<>();
+
+    /** The relays that were alive at the last evaluation. */
+    private List<NodeId> liveRelays = List.of();
+
+    private Set<NodeId> monitored = new TreeSet<>();
+    private Set<NodeId> suspected = new TreeSet<>();
+    private Set<NodeId> abandoned = new TreeSet<>();
+    private Duration nextDelay = IDLE_INTERVAL;
+    private @Nullable NodeId hub;
+    private @Nullable Instant switchAt;
+
+    /**
+     * Selects the path to every other node. In a hub topology, a spoke reaches hubs directly and all other nodes
+     * through one hub, or not at all if there is no hub.
+     *
+     * @param pings the ping results for the nodes in {@link #monitored}
+     * @param wallClock the current time on the clock used for the handshake times in {@code actual}
+     */
+    public Map<NodeId, PeerPath> select(
+            Netmap netmap, Member self, ActualNetwork actual, Function<NodeId, PingResult> pings, Instant wallClock) {
+        states.keySet().retainAll(netmap.agents().stream().map(Member::id).collect(Collectors.toSet()));
+        selected = new LinkedHashMap<>();
+        unconnected.clear();
+        select(netmap, netmap, self, actual, pings, wallClock);
+        return selected();
+    }
+
+    /**
+     * Selects the paths to a subset of the nodes and leaves the others unchanged.
+     *
+     * @param subset must include all hubs and all {@link #unstable} nodes
+     * @param actual must include the peer entries of those nodes
+     * @return whether other peer entries are affected, because a peer moved to or from a relay or the path to a relay
+     *     changed
+     */
+    public boolean select(
+            Netmap netmap,
+            Netmap subset,
+            Member self,
+            ActualNetwork actual,
+            Function<NodeId, PingResult> pings,
+            Instant wallClock) {
+        PathEvaluation evaluation = new PathEvaluation(states, netmap, subset, self, actual, pings, wallClock);
+        nextDelay = evaluation.nextDelay;
+        unstable = new HashSet<>();
+        boolean affectsOthers = !evaluation.liveRelays.equals(liveRelays);
+        for (Member peer : subset.agents()) {
+            if (!peer.id().equals(self.id())) {
+                evaluation.nextDelay = IDLE_INTERVAL;
+                PeerPath path = evaluation.selectPath(peer);
+                PeerPath previous = path == null ? selected.remove(peer.id()) : selected.put(peer.id(), path);
+                affectsOthers |= !peer.isPlainPeer()
+                        ? !Objects.equals(previous, path)
+                        : !Objects.equals(via(previous), via(path));
+                if (evaluation.nextDelay.compareTo(IDLE_INTERVAL) < 0 || evaluation.hasLostDirectPath(peer.id())) {
+                    unstable.add(peer.id());
+                }
+                if (evaluation.isConnected(peer, path)) {
+                    unconnected.remove(peer.id());
+                } else {
+                    unconnected.add(peer.id());
+                }
+                nextDelay = PathEvaluation.min(nextDelay, evaluation.nextDelay);
+            }
+        }
+        states.putAll(evaluation.states);
+        monitored = evaluation.monitored;
+        suspected = evaluation.suspected;
+        abandoned = evaluation.abandoned;
+        hub = evaluation.hub;
+        if (hub != null) {
+            unstable.add(hub);
+        }
+        liveRelays = evaluation.liveRelays;
+        switchAt = evaluation.switchAt;
+        return affectsOthers;
+    }
+
+    /**
+     * Selects direct paths to newly joined nodes without reading WireGuard state. This is possible only if each of them
+     * can reach this node and initiates the handshake.
+     *
+     * @return whether the paths were selected; if false, nothing has changed
+     */
+    public boolean addNewPeers(Netmap netmap, List<Member> newPeers, Member self, Instant now) {
+        boolean eligible = unstable.isEmpty()
+                && (self.isHub() || !netmap.isHubAndSpoke())
+                && newPeers.stream()
+                        .allMatch(peer -> !states.containsKey(peer.id())
+                                && isDirectlyReachable(self, peer)
+                                && !initiates(self, peer));
+        if (!eligible) {
+            return false;
+        }
+        for (Member peer : newPeers) {
+            PeerPathState state = new PeerPathState(now);
+            state.direct = true;
+            state.attemptStart = now;
+            states.put(peer.id(), state);
+            selected.put(peer.id(), PathEvaluation.direct(null, false));
+            unconnected.add(peer.id());
+        }
+        return true;
+    }
+
+    /** Returns whether either node can reach the other without hole punching. */
+    static boolean isDirectlyReachable(Member self, Member peer) {
+        return !EndpointCandidate.isBehindNat(self)
+                || !EndpointCandidate.isBehindNat(peer)
+                || EndpointCandidate.shareNat(self, peer);
+    }
+
+    private static @Nullable NodeId via(@Nullable PeerPath path) {
+        return path instanceof PeerPath.Relayed relayed ? relayed.via() : null;
+    }
+
+    /** Returns the most recently selected path to each other node. */
+    public Map<NodeId, PeerPath> selected() {
+        return Collections.unmodifiableMap(selected);
+    }
+
+    /** Returns the peers whose paths must be reevaluated before the next periodic resync. */
+    public Set<NodeId> unstable() {
+        return unstable;
+    }
+
+    /** Returns the peers without a direct session, whose paths must be reevaluated on every periodic resync. */
+    public Set<NodeId> unconnected() {
+        return unconnected;
+    }
+
+    /** Returns the silence after which an idle peer is pinged in a mesh of the given size. */
+    public static Duration idleProbeInterval(int nodeCount) {
+        return PathLiveness.idleProbeInterval(nodeCount);
+    }
+
+    /** Drops the state of a node that is no longer a member. */
+    public void remove(NodeId node) {
+        states.remove(node);
+        selected.remove(node);
+        unconnected.remove(node);
+    }
+
+    /**
+     * Returns the hub through which this spoke reaches all other nodes, or null if this node is not a spoke or has no
+     * hub.
+     */
+    public @Nullable NodeId hub() {
+        return hub;
+    }
+
+    /** Returns the nodes to ping periodically to detect dead paths: relays in use and peers behind a NAT. */
+    public Set<NodeId> monitored() {
+        return monitored;
+    }
+
+    /** Returns the nodes that are unexpectedly silent and must be pinged immediately. */
+    public Set<NodeId> suspected() {
+        return suspected;
+    }
+
+    /** Returns the peers whose direct path this node abandoned on its own initiative in the last evaluation. */
+    public Set<NodeId> abandoned() {
+        return abandoned;
+    }
+
+    /** Records that a peer has abandoned the direct path, so that this node does the same in the next evaluation. */
+    public void onPeerLeft(NodeId peer) {
+        PeerPathState state = states.get(peer);
+        if (state != null && state.direct) {
+            state.abandonedByPeer = true;
+            unstable.add(peer);
+        }
+    }
+
+    /** Returns the maximum delay before the paths must be evaluated again. */
+    public Duration nextDelay() {
+        return nextDelay;
+    }
+
+    /**
+     * Returns how long to wait before applying the last selection, so that both ends switch together. WireGuard accepts
+     * a node's packets on only one path, so packets are lost while only one end has switched.
+     */
+    public Duration untilSwitch(Instant now) {
+        Duration remaining = switchAt == null ? Duration.ZERO : Duration.between(now, switchAt);
+        if (remaining.compareTo(Duration.ZERO) > 0 && remaining.compareTo(SWITCH_GRACE) <= 0) {
+            return remaining;
+        }
+        return abandoned.isEmpty() ? Duration.ZERO : SIGNAL_FLUSH_DELAY;
+    }
+
+    /** Returns whether the node can relay packets for other nodes. */
+    public static boolean canRelay(Member self) {
+        return self.isHub() && !EndpointCandidate.isBehindNat(self);
+    }
+
+    /**
+     * Returns whether the first node initiates the pair's handshakes. Exactly one of the two does.
+     *
+     * <p>A node behind a NAT initiates, because it cannot be reached. During a key rotation the non-rotating node
+     * initiates, because the rotating node prepares its interface before it publishes the key. Otherwise the newer node
+     * initiates: the others learn of it while it is still creating its interface, and so are ready for its first
+     * handshake.
+     */
+    public static boolean initiates(Member node, Member peer) {
+        boolean behindNat = EndpointCandidate.isBehindNat(node);
+        if (behindNat != EndpointCandidate.isBehindNat(peer)) {
+            return behindNat;
+        }
+        if (node.usesSpare() != peer.usesSpare()) {
+            return peer.usesSpare();
+        }
+        int byAge = node.joined().compareTo(peer.joined());
+        return byAge != 0 ? byAge > 0 : node.id().compareTo(peer.id()) > 0;
+    }
+}

@@ -1,0 +1,35 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.api.NodeEndpoints;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The path state of one peer, carried from one {@link PathEvaluation} to the next. Not thread-safe. */
+final class PeerPathState {
+    final PathLiveness liveness;
+
+    /** When the direct path was abandoned, or null if it never was or has been restored. */
+    @Nullable Instant lostAt;
+
+    /** Whether one end could reach the other without hole punching in the previous evaluation. */
+    boolean reachable;
+
+    boolean abandonedByPeer;
+
+    /** The last time that a peer that should be direct had a session. */
+    Instant lastConnected;
+
+    boolean direct;
+
+    /** Sessions with a handshake at or before this time are ignored, because their path was dead. */
+    Instant deadHandshake = Instant.MIN;
+
+    List<NodeEndpoints> endpoints = List.of();
+    Instant attemptStart = Instant.MIN;
+
+    PeerPathState(Instant now) {
+        liveness = new PathLiveness(now);
+        lastConnected = now;
+    }
+}

@@ -1,0 +1,166 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.netmap.Netmap;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pings peers over the overlay to detect dead paths, which WireGuard itself reports only after minutes. Without raw
+ * socket permission, the JDK connects to the TCP echo port instead and treats a refused connection as a reply.
+ * Thread-safe; {@link #probe} never blocks.
+ */
+public final class PingProber implements AutoCloseable {
+    /** The interval between pings to a monitored node. */
+    static final Duration PROBE_INTERVAL = Duration.ofMillis(2_500);
+
+    /** The reply timeout. */
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** The shorter timeout for the first two pings to a suspect node. It doubles with each further ping. */
+    static final Duration MIN_SUSPECT_TIMEOUT = Duration.ofMillis(400);
+
+    /**
+     * The cap on that timeout on high-latency links. A longer round trip indicates transient load rather than distance.
+     */
+    private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
+
+    /**
+     * The pings sent to a suspect node so far.
+     *
+     * @param nanos when the last ping was sent
+     */
+    private record SuspectProbe(long nanos, int attempts) {}
+
+    /** The number of threads, and thus of nodes that can time out concurrently without delaying the others. */
+    private static final int THREADS = 8;
+
+    /** The maximum number of queued pings. With more nodes than this, each is pinged less often. */
+    private static final int QUEUE_CAPACITY = 64;
+
+    private final Map<NodeId, PingResult> results = new ConcurrentHashMap<>();
+    private final Map<NodeId, SuspectProbe> suspects = new ConcurrentHashMap<>();
+    private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
+            THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(QUEUE_CAPACITY), task -> {
+                Thread thread = new Thread(task, "fabric-echo");
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    private long lastProbeNanos = System.nanoTime() - PROBE_INTERVAL.toNanos();
+
+    /** Creates a prober that starts no threads until the first ping. */
+    public PingProber() {
+        executor.allowCoreThreadTimeOut(true);
+    }
+
+    /** Returns the latest ping result for a node. */
+    public PingResult result(NodeId node) {
+        return results.getOrDefault(node, PingResult.NONE);
+    }
+
+    /**
+     * Pings the given nodes and drops the state of nodes that are no longer members.
+     *
+     * @param monitored the nodes to ping if the probe interval has elapsed
+     * @param suspected the nodes to ping immediately, with a short timeout
+     */
+    public synchronized void probe(Netmap netmap, Set<NodeId> monitored, Set<NodeId> suspected) {
+        long now = System.nanoTime();
+        for (NodeId node : suspected) {
+            SuspectProbe previous = suspects.get(node);
+            // Do not count pings from an earlier period of suspicion.
+            int attempts =
+                    previous == null || now - previous.nanos() > PROBE_INTERVAL.toNanos() ? 0 : previous.attempts();
+            if (probe(netmap, node, suspectTimeout(attempts, result(node).roundTrip()))) {
+                suspects.put(node, new SuspectProbe(now, attempts + 1));
+            }
+        }
+        if (now - lastProbeNanos < PROBE_INTERVAL.toNanos()) {
+            return;
+        }
+        lastProbeNanos = now;
+        results.keySet().removeIf(node -> netmap.member(node).isEmpty());
+        suspects.keySet().removeIf(node -> netmap.member(node).isEmpty());
+        monitored.forEach(node -> probe(netmap, node, TIMEOUT));
+    }
+
+    /**
+     * Returns the ping timeout for a suspect node, scaled up for high-latency links.
+     *
+     * @param attempts the number of pings since the node became suspect
+     * @param lastRoundTrip the last round-trip time, or null if unknown
+     */
+    static Duration suspectTimeout(int attempts, @Nullable Duration lastRoundTrip) {
+        Duration scaled = lastRoundTrip == null ? Duration.ZERO : lastRoundTrip.multipliedBy(3);
+        Duration initial = scaled.compareTo(MIN_SUSPECT_TIMEOUT) < 0
+                ? MIN_SUSPECT_TIMEOUT
+                : scaled.compareTo(MAX_INITIAL_TIMEOUT) > 0 ? MAX_INITIAL_TIMEOUT : scaled;
+        Duration timeout = initial.multipliedBy(1L << Math.max(0, Math.min(attempts, 4) - 1));
+        return timeout.compareTo(TIMEOUT) < 0 ? timeout : TIMEOUT;
+    }
+
+    /** Pings a node unless a ping is already in flight, and returns whether it did. */
+    private boolean probe(Netmap netmap, NodeId node, Duration timeout) {
+        Address address = netmap.member(node)
+                .flatMap(member -> member.addresses().stream().findFirst())
+                .orElse(null);
+        if (address == null || !inFlight.add(node)) {
+            return false;
+        }
+        start(node, address, timeout);
+        return true;
+    }
+
+    private void start(NodeId node, Address address, Duration timeout) {
+        try {
+            executor.execute(() -> {
+                try {
+                    results.put(node, new PingResult(0, ping(address.toInetAddress(), timeout)));
+                } catch (IOException e) {
+                    results.merge(
+                            node,
+                            new PingResult(1, null),
+                            (previous, lost) -> new PingResult(previous.lost() + 1, previous.roundTrip()));
+                } finally {
+                    inFlight.remove(node);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            inFlight.remove(node);
+        }
+    }
+
+    /**
+     * Sends one ping and returns the round-trip time.
+     *
+     * @throws IOException if there is no reply within 2 s or a network error occurs
+     */
+    public static Duration ping(InetAddress address) throws IOException {
+        return ping(address, TIMEOUT);
+    }
+
+    private static Duration ping(InetAddress address, Duration timeout) throws IOException {
+        long start = System.nanoTime();
+        if (!address.isReachable((int) timeout.toMillis())) {
+            throw new IOException("no answer");
+        }
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+}
