@@ -46,7 +46,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- ProgramEnvironmentTest looks for it in what an agent starts. -->
+            <!-- SubprocessEnvironmentTest looks for it in what an agent starts. -->
             <FABRIC_CANARY>for the agent alone</FABRIC_CANARY>
           </environmentVariables>
         </configuration>

@@ -5,16 +5,16 @@ import io.wgfabric.agent.paths.PathSignaler;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.FirstHandshakes;
-import io.wgfabric.agent.wireguard.Plan;
+import io.wgfabric.agent.wireguard.HandshakePacer;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
-import io.wgfabric.agent.wireguard.Tunnel;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.InterfaceSlot;
@@ -55,13 +55,13 @@ public final class Agent implements AutoCloseable {
     private final NodeStore.Identity identity;
     private final ControlClient client;
     private final InstantSource clock = InstantSource.system();
-    private final Tunnel tunnel;
+    private final WireGuardBackend tunnel;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
     private final Thread reconcileThread;
     private final ScheduledExecutorService reportExecutor;
     private final CountDownLatch terminated = new CountDownLatch(1);
-    private final FirstHandshakes handshakes;
+    private final HandshakePacer handshakes;
     private final PresharedKeyCache pskCache;
 
     private final ReconcileScheduler scheduler = new ReconcileScheduler();
@@ -89,14 +89,14 @@ public final class Agent implements AutoCloseable {
     private volatile @Nullable InterfaceSnapshot snapshot;
     private volatile @Nullable MetricsFileWriter metrics;
 
-    private Agent(NodeStore store, List<String> preferredManagers, Tunnel tunnel) throws IOException {
+    private Agent(NodeStore store, List<String> preferredManagers, WireGuardBackend tunnel) throws IOException {
         this.store = store;
         this.tunnel = tunnel;
         identity = store.identity();
-        scope = new ReconcileScope(() -> tunnel.packets()
+        scope = new ReconcileScope(() -> tunnel.counters()
                 .map(packets -> new ReconcileScope.ActivityCounters(
                         packets, store.hostSettings().settingsVersion())));
-        handshakes = new FirstHandshakes(identity.node().text());
+        handshakes = new HandshakePacer(identity.node().text());
         keys = store.keys();
         client = NodeClientFactory.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
         host = new HostConfigurator(store.hostSettings(), identity);
@@ -121,7 +121,7 @@ public final class Agent implements AutoCloseable {
                 scheduler::wake);
         reporter = new StatusReporter(
                 identity,
-                tunnel::backend,
+                tunnel::description,
                 client,
                 receiver,
                 renewer,
@@ -139,7 +139,7 @@ public final class Agent implements AutoCloseable {
      *
      * @param preferredManagers {@code HOST:PORT} of managers to try before those in the stored netmap; may be empty
      * @throws IOException if the data directory cannot be read
-     * @throws TunnelException if WireGuard is unavailable on this host
+     * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
     public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
@@ -149,7 +149,7 @@ public final class Agent implements AutoCloseable {
         return start(
                 store,
                 preferredManagers,
-                Tunnels.open(interfaceName, store.keys().allPublic()));
+                WireGuardBackends.open(interfaceName, store.keys().allPublic()));
     }
 
     /**
@@ -157,7 +157,8 @@ public final class Agent implements AutoCloseable {
      *
      * @param tunnel never called concurrently; left up when the agent is closed
      */
-    public static Agent start(NodeStore store, List<String> preferredManagers, Tunnel tunnel) throws IOException {
+    public static Agent start(NodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
+            throws IOException {
         Agent agent = new Agent(store, preferredManagers, tunnel);
         Optional<SignedNetmap> stored = store.netmap();
         if (stored.isPresent()) {
@@ -202,8 +203,8 @@ public final class Agent implements AutoCloseable {
      * @param file must end in {@code .prom} for the collector to read it
      */
     public void exportMetrics(java.nio.file.Path file) {
-        AgentMetricsCollector collector =
-                new AgentMetricsCollector(store, tunnel.backend(), receiver, reporter, () -> keys, this::interfaces);
+        AgentMetricsCollector collector = new AgentMetricsCollector(
+                store, tunnel.description(), receiver, reporter, () -> keys, this::interfaces);
         stopMetrics();
         metrics = MetricsFileWriter.start(file, () -> collector.collect().text());
     }
@@ -290,11 +291,11 @@ public final class Agent implements AutoCloseable {
             tunnel.tearDown();
             Set<Integer> ports = gateway.tearDown();
             host.clear();
-            applyRoutes(Ways.none(ports));
+            applyRoutes(RouteConfig.empty(ports));
             if (identity.role() == Role.PEER) {
                 store.erase();
             }
-        } catch (TunnelException | IOException e) {
+        } catch (NetworkConfigException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
         }
         terminated.countDown();
@@ -325,7 +326,7 @@ public final class Agent implements AutoCloseable {
                 return scope.untilResync(System.nanoTime());
             }
             return subset == null ? reconcileAll(netmap, self) : reconcileSubset(subset, netmap, self);
-        } catch (TunnelException | IOException e) {
+        } catch (NetworkConfigException | IOException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
             return ReconcileScheduler.RETRY_DELAY;
         } catch (RuntimeException e) {
@@ -382,20 +383,20 @@ public final class Agent implements AutoCloseable {
 
     private Duration applySubset(
             ReconcileScope.PeerSubset subset, Netmap netmap, Netmap.Member self, ActualNetwork actual, Instant now) {
-        Plan subsetPlan = Reconciler.reconcile(
-                desired(subset.reconciled(), self, null), actual.only(subset.keys(subset.reconciled())), now);
+        ReconcilePlan subsetPlan = Reconciler.reconcile(
+                desired(subset.reconciled(), self, null), actual.filterPeers(subset.keys(subset.reconciled())), now);
         // Apply only peer changes, because routes also depend on nodes outside this subset.
-        Plan plan = new Plan(
+        ReconcilePlan plan = new ReconcilePlan(
                 subsetPlan.changes().stream()
-                        .filter(Change.PeerChange.class::isInstance)
+                        .filter(NetworkChange.PeerChange.class::isInstance)
                         .toList(),
-                subsetPlan.awaited());
+                subsetPlan.pendingPeers());
         reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
         tunnel.apply(plan.changes());
         host.updateNames(netmap);
         ReconcileStatus before = reporter.status();
         reporter.report(before.after(netmap.stateVersion(), plan, before.stats(), before.observedAt()), false);
-        if (plan.settles()) {
+        if (plan.convergesWhenApplied()) {
             scope.markConverged(netmap);
         }
         return ReconcileScheduler.min(paths.nextDelay(), scope.untilResync(System.nanoTime()));
@@ -432,22 +433,22 @@ public final class Agent implements AutoCloseable {
             signaler.sendAnnounce(observed.connectedPeers());
         }
         DesiredNetwork desired = handshakes.pace(desired(netmap, self, routing.loadExitNode(self)), actual, now);
-        Plan plan = Reconciler.reconcile(desired, actual, now);
+        ReconcilePlan plan = Reconciler.reconcile(desired, actual, now);
         if (!plan.changes().isEmpty()) {
             scheduler.markUrgent();
         }
         gateway.removeStalePeers(netmap, self);
         // Update the packet filter first, so that no packet from a new peer arrives before its rules are in place.
         reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
-        Ways routeConfig = routing.create(netmap, self, desired, networks.physicalNetworks(), client.managers());
+        RouteConfig routeConfig = routing.create(netmap, self, desired, networks.physicalNetworks(), client.managers());
         if (actual.main().publicKey() == null) {
             // A new interface receives packets immediately. Without the routing rules, the replies would leave
             // unencrypted.
             applyRoutes(routeConfig);
         }
-        boolean linksUnchanged =
-                !actual.spare().exists() && plan.changes().stream().allMatch(Change.PeerChange.class::isInstance);
-        cachedLinks = linksUnchanged ? actual.only(Set.of()) : null;
+        boolean linksUnchanged = !actual.spare().exists()
+                && plan.changes().stream().allMatch(NetworkChange.PeerChange.class::isInstance);
+        cachedLinks = linksUnchanged ? actual.filterPeers(Set.of()) : null;
         scheduler.sleep(paths.untilSwitch(clock.instant()));
         try {
             tunnel.apply(plan.changes());
@@ -466,7 +467,7 @@ public final class Agent implements AutoCloseable {
             publishNextKey(self, actual);
         }
         boolean rotationInProgress = self.rotation() != null && !plan.changes().isEmpty();
-        if (plan.settles() && !handshakes.isWaiting() && !rotationInProgress) {
+        if (plan.convergesWhenApplied() && !handshakes.isWaiting() && !rotationInProgress) {
             scheduler.resetBackoff();
             if (!netmap.isRotating() && !roaming.isAnnouncing(now)) {
                 scope.markConverged(netmap);
@@ -482,11 +483,11 @@ public final class Agent implements AutoCloseable {
     }
 
     /** Applies the routing rules. A failure is logged once and does not affect the rest of the pass. */
-    private void applyRoutes(Ways routeConfig) {
+    private void applyRoutes(RouteConfig routeConfig) {
         host.applyLeakGuard(routeConfig);
         try {
-            tunnel.keep(routeConfig);
-        } catch (TunnelException e) {
+            tunnel.applyRouting(routeConfig);
+        } catch (NetworkConfigException e) {
             String error = String.valueOf(e.getMessage());
             if (!error.equals(lastRoutingError)) {
                 LOGGER.log(Level.ERROR, error);

@@ -6,13 +6,13 @@ import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PathSignaler;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.agent.wireguard.Forwarding;
+import io.wgfabric.agent.wireguard.ForwardingConfigurator;
+import io.wgfabric.agent.wireguard.InterfaceKey;
 import io.wgfabric.agent.wireguard.PacketFilter;
-import io.wgfabric.agent.wireguard.PlaneKey;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
@@ -72,7 +72,7 @@ final class DesiredNetworkFactory {
 
     /** @param attached see {@link LocalContext} */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
-        ActualNetwork absent = new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+        ActualNetwork absent = new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         PathSelector paths = new PathSelector();
         Map<NodeId, PeerPath> initialPaths = paths.select(netmap, self, absent, node -> PingResult.NONE, Instant.EPOCH);
         return of(
@@ -176,18 +176,18 @@ final class DesiredNetworkFactory {
     }
 
     /** Returns the forwarding configuration of this node, for relaying and for its subnet routes. */
-    static Forwarding.Duty forwarding(Netmap netmap, Member self) {
+    static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
         boolean relays = PathSelector.canRelay(self) || self.isGateway();
         List<Prefix> relayedRoutes = netmap.members().stream()
                 .filter(member -> relays && !member.id().equals(self.id()))
                 .flatMap(member -> routes(member).stream())
                 .filter(network -> network.length() > 0)
                 .toList();
-        return new Forwarding.Duty(relays, netmap.pools(), routes(self), relayedRoutes);
+        return new ForwardingConfigurator.Config(relays, netmap.pools(), routes(self), relayedRoutes);
     }
 
     /** Returns the inbound traffic that the access policy allows to this node, or null if all traffic is allowed. */
-    static PacketFilter.@Nullable Scope filterScope(Netmap netmap, Member self) {
+    static PacketFilter.@Nullable Config filterScope(Netmap netmap, Member self) {
         List<FilterRule> rules = netmap.filterRulesFor(self).orElse(null);
         if (rules == null) {
             return null;
@@ -205,7 +205,7 @@ final class DesiredNetworkFactory {
         if (gateways != null) {
             netmap.devices().forEach(device -> subnets.addAll(device.prefixes()));
         }
-        return new PacketFilter.Scope(
+        return new PacketFilter.Config(
                 rules,
                 self.addresses(),
                 subnets,
@@ -242,10 +242,10 @@ final class DesiredNetworkFactory {
      * Returns the key and port of a slot. The phase that installs a new key starts once all online nodes have left the
      * slot; offline nodes catch up later.
      */
-    private static PlaneKey slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+    private static InterfaceKey slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         KeyRotation.Phase switchPhase =
                 slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
-        return new PlaneKey(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
+        return new InterfaceKey(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
     }
 
     /**

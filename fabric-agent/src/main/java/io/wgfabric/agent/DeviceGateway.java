@@ -2,16 +2,16 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.agent.wireguard.PlaneKey;
+import io.wgfabric.agent.wireguard.InterfaceKey;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.Reconciler;
-import io.wgfabric.agent.wireguard.Tunnel;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Endpoint;
@@ -70,7 +70,7 @@ final class DeviceGateway {
     private volatile Map<NodeId, ActualPeer> connectedDevices = Map.of();
     private Set<NodeId> dialed = Set.of();
     private @Nullable GatewayKeys keys;
-    private @Nullable Tunnel tunnel;
+    private @Nullable WireGuardBackend tunnel;
     private String lastError = "";
 
     /** This field and the next are confined to the reporter thread. */
@@ -96,7 +96,7 @@ final class DeviceGateway {
     private void runLoggingErrors(IoAction action) {
         try {
             action.run();
-        } catch (IOException | TunnelException e) {
+        } catch (IOException | NetworkConfigException e) {
             String message = "this gateway does not serve devices: " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
             lastError = message;
@@ -130,7 +130,7 @@ final class DeviceGateway {
             }
             tunnel(currentKeys)
                     .apply(toRemove.keySet().stream()
-                            .<Change>map(key -> new Change.RemovePeer(ActualNetwork.MAIN, key))
+                            .<NetworkChange>map(key -> new NetworkChange.RemovePeer(ActualNetwork.MAIN, key))
                             .toList());
             dialed = targets.keySet();
         });
@@ -213,7 +213,7 @@ final class DeviceGateway {
                 .filter(own -> gateways.addresses().stream().noneMatch(item -> item.isV4() == own.isV4()))
                 .forEach(addresses::add);
         return new DesiredNetwork(
-                addresses, routed, mtu, new PlaneKey(privateKey(currentKeys), gateways.port()), null, peers);
+                addresses, routed, mtu, new InterfaceKey(privateKey(currentKeys), gateways.port()), null, peers);
     }
 
     private static PrivateKey privateKey(GatewayKeys keys) {
@@ -224,9 +224,9 @@ final class DeviceGateway {
         return privateKey(keys).publicKey().equals(gateways.key());
     }
 
-    private Tunnel tunnel(GatewayKeys currentKeys) {
+    private WireGuardBackend tunnel(GatewayKeys currentKeys) {
         if (tunnel == null) {
-            tunnel = Tunnels.openForDevices(
+            tunnel = WireGuardBackends.openForDevices(
                     String.valueOf(identity.interfaceName()),
                     Set.of(privateKey(currentKeys).publicKey()));
         }

@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.names.DnsServer;
 import io.wgfabric.agent.wireguard.HostResolver;
-import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.DnsSettings;
 import io.wgfabric.api.Endpoint;
@@ -67,8 +67,8 @@ final class DnsConfigurator {
         }
         Address address = self.addresses().get(0);
         serveDevices(netmap, self);
-        String resolvConf = managesHostDns ? HostResolver.settings() : "";
-        HostResolver resolver = HostResolver.of(resolvConf);
+        String resolvConf = managesHostDns ? HostResolver.readResolvConf() : "";
+        HostResolver resolver = HostResolver.detect(resolvConf);
         List<Endpoint> upstreams =
                 new ArrayList<>(resolver == HostResolver.RESOLVCONF ? servers(resolvConf) : List.of());
         boolean listed = upstreams.remove(new Endpoint(address, DNS_PORT));
@@ -111,7 +111,7 @@ final class DnsConfigurator {
         }
         deviceConfig = new DnsServer.DnsConfig(
                 netmap,
-                servers(HostResolver.settings()).stream()
+                servers(HostResolver.readResolvConf()).stream()
                         .filter(server -> !server.address().equals(address))
                         .toList());
         if (deviceServer == null && NetworkInterface.getByInetAddress(address.toInetAddress()) != null) {
@@ -164,7 +164,7 @@ final class DnsConfigurator {
                                 desired.domains());
             }
             lastError = "";
-        } catch (IOException | TunnelException e) {
+        } catch (IOException | NetworkConfigException e) {
             String message = "this host finds only the names in " + HostsFile.DEFAULT_PATH
                     + ", since it has no name server at " + address + ": " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.WARNING, message);
@@ -182,8 +182,8 @@ final class DnsConfigurator {
 
     private void unregister(HostResolver resolver) {
         try {
-            resolver.withdraw(interfaceName);
-        } catch (TunnelException e) {
+            resolver.unregister(interfaceName);
+        } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, e.getMessage());
         }
         Optional.ofNullable(servers.remove(DNS_PORT)).ifPresent(DnsServer::close);
@@ -192,7 +192,7 @@ final class DnsConfigurator {
     /** Removes all DNS configuration, including any left by another process of this node. */
     void clear() {
         hostsFile.update(null);
-        unregister(HostResolver.of(managesHostDns ? HostResolver.settings() : ""));
+        unregister(HostResolver.detect(managesHostDns ? HostResolver.readResolvConf() : ""));
         registration = null;
         release();
     }

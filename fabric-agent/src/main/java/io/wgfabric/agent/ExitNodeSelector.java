@@ -1,9 +1,9 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.netmap.Netmap;
@@ -58,7 +58,7 @@ public final class ExitNodeSelector {
     /**
      * Stops using an exit node. The host's own default route is in effect when this method returns.
      *
-     * @throws TunnelException if the routing rules cannot be changed
+     * @throws NetworkConfigException if the routing rules cannot be changed
      */
     public static void clear(NodeStore store) throws IOException {
         NodeStore.Identity identity = store.identity();
@@ -70,8 +70,8 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                Tunnels.open(interfaceName, store.keys().allPublic())
-                        .keep(Ways.none(Set.of(identity.mainPort(), identity.sparePort())));
+                WireGuardBackends.open(interfaceName, store.keys().allPublic())
+                        .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
     }
@@ -95,7 +95,7 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredNetwork desired =
                 networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, store.keys(), networks.attached()));
-        Tunnels.open(interfaceName, store.keys().allPublic())
-                .keep(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
+        WireGuardBackends.open(interfaceName, store.keys().allPublic())
+                .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }
 }

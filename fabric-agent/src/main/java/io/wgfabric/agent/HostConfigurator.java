@@ -1,12 +1,12 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.Confinement;
-import io.wgfabric.agent.wireguard.Firewall;
-import io.wgfabric.agent.wireguard.Forwarding;
-import io.wgfabric.agent.wireguard.Neighbours;
+import io.wgfabric.agent.wireguard.FirewallExceptions;
+import io.wgfabric.agent.wireguard.ForwardingConfigurator;
+import io.wgfabric.agent.wireguard.LeakGuard;
+import io.wgfabric.agent.wireguard.NftablesFirewall;
 import io.wgfabric.agent.wireguard.PacketFilter;
-import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
@@ -29,37 +29,38 @@ final class HostConfigurator {
 
     private final HostSettingsStore settings;
     private final Role role;
-    private final Firewall firewall = new Firewall();
-    private final Confinement leakGuard;
-    private final Forwarding forwarding;
+    private final NftablesFirewall firewall = new NftablesFirewall();
+    private final LeakGuard leakGuard;
+    private final ForwardingConfigurator forwarding;
     private final PacketFilter filter;
     private final DnsConfigurator dns;
 
     /** Third-party firewalls get an exception for the device interface only on a gateway. */
-    private final Neighbours meshExceptions;
+    private final FirewallExceptions meshExceptions;
 
-    private final Neighbours gatewayExceptions;
+    private final FirewallExceptions gatewayExceptions;
 
     /** The last forwarding configuration from the managers that this host did not apply in full. */
-    private Forwarding.@Nullable Duty lastRestricted;
+    private ForwardingConfigurator.@Nullable Config lastRestricted;
 
     /** The netmap from which the next two fields were derived. */
     private @Nullable Netmap filterNetmap;
 
-    private PacketFilter.@Nullable Scope filterScope;
+    private PacketFilter.@Nullable Config filterScope;
     private @Nullable List<AccessRule> rules;
 
     HostConfigurator(HostSettingsStore settings, NodeStore.Identity identity) {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();
-        Set<String> interfaces = interfaceName == null ? Set.of() : Tunnels.allInterfaces(interfaceName);
-        leakGuard = new Confinement(firewall, interfaceName);
-        forwarding = new Forwarding(interfaces, settings.forwarding(), firewall);
+        Set<String> interfaces = interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
+        leakGuard = new LeakGuard(firewall, interfaceName);
+        forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
-        meshExceptions = new Neighbours(interfaceName == null ? Set.of() : Tunnels.interfaceNames(interfaceName));
-        gatewayExceptions = new Neighbours(interfaces);
+        meshExceptions = new FirewallExceptions(
+                interfaceName == null ? Set.of() : WireGuardBackends.interfaceNames(interfaceName));
+        gatewayExceptions = new FirewallExceptions(interfaces);
     }
 
     /** Sets the listener that runs when the firewall changes. */
@@ -73,23 +74,23 @@ final class HostConfigurator {
      * @return the reason why the policy is not fully enforced, or an empty string if it is
      */
     String applyPacketFilter(Netmap netmap, Netmap.Member self) {
-        return filter.keep(filterScope(netmap, self));
+        return filter.apply(filterScope(netmap, self));
     }
 
     /** Prevents overlay traffic from leaving through any other interface. */
-    void applyLeakGuard(Ways routeConfig) {
-        leakGuard.keep(routeConfig);
+    void applyLeakGuard(RouteConfig routeConfig) {
+        leakGuard.apply(routeConfig);
     }
 
     /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
     void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
-        Forwarding.Duty config = restrictToAdvertised(DesiredNetworkFactory.forwarding(netmap, self));
+        ForwardingConfigurator.Config config = restrictToAdvertised(DesiredNetworkFactory.forwarding(netmap, self));
         forwarding.set(config);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
         if (hostInterfaces) {
-            Neighbours exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
-            exceptions.listen(firewall);
-            exceptions.keep(netmap.pools(), !config.isNone());
+            FirewallExceptions exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
+            exceptions.checkForChanges(firewall);
+            exceptions.apply(netmap.pools(), !config.isEmpty());
         }
     }
 
@@ -100,10 +101,10 @@ final class HostConfigurator {
 
     /** Removes all host configuration after the node has been removed from the cluster. */
     void clear() {
-        forwarding.set(Forwarding.Duty.NONE);
-        filter.keep(null);
+        forwarding.set(ForwardingConfigurator.Config.NONE);
+        filter.apply(null);
         dns.clear();
-        gatewayExceptions.keep(List.of(), false);
+        gatewayExceptions.apply(List.of(), false);
     }
 
     /** Stops monitoring the firewall and serving DNS, and leaves the rules in place. */
@@ -117,7 +118,7 @@ final class HostConfigurator {
      * netmap is unchanged.
      */
     @SuppressWarnings("ReferenceEquality")
-    private PacketFilter.@Nullable Scope filterScope(Netmap netmap, Netmap.Member self) {
+    private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
         if (filterNetmap != netmap) {
             filterNetmap = netmap;
             filterScope = DesiredNetworkFactory.filterScope(netmap, self);
@@ -139,19 +140,20 @@ final class HostConfigurator {
      * Restricts forwarding to the routes that the local administrator advertises, so that a compromised manager cannot
      * widen it.
      */
-    private Forwarding.Duty restrictToAdvertised(Forwarding.Duty requested) throws IOException {
+    private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested)
+            throws IOException {
         List<Prefix> advertised = new ArrayList<>(settings.advertisedRoutes());
         if (role == Role.MGMT) {
             advertised.addAll(requested.pools());
         }
-        Forwarding.Duty allowed = requested.within(advertised);
+        ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
             LOGGER.log(
                     Level.WARNING,
                     "the managers have this machine forward "
                             + (requested.relays() && !allowed.relays()
                                     ? "between other nodes"
-                                    : "to " + requested.own())
+                                    : "to " + requested.localSubnets())
                             + ", and it offers " + settings.advertisedRoutes()
                             + ": nothing else is forwarded; 'fabric peer offer' changes that");
         }

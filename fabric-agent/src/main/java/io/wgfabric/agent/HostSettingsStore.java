@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.Forwarding;
+import io.wgfabric.agent.wireguard.ForwardingConfigurator;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
 import java.io.IOException;
@@ -117,11 +117,14 @@ public final class HostSettingsStore {
         }
     }
 
-    /** Returns the persistent record of the forwarding that the agent enabled; see {@link Forwarding.Memory}. */
-    Forwarding.Memory forwarding() {
-        return new Forwarding.Memory() {
+    /**
+     * Returns the persistent record of the forwarding that the agent enabled; see
+     * {@link ForwardingConfigurator.StateStore}.
+     */
+    ForwardingConfigurator.StateStore forwarding() {
+        return new ForwardingConfigurator.StateStore() {
             @Override
-            public Set<String> opened() throws IOException {
+            public Set<String> enabledFamilies() throws IOException {
                 try {
                     ForwardingState saved = store.read(FORWARDING_FILE, ForwardingState.class);
                     return saved.boot().equals(boot()) ? saved.families() : Set.of();
@@ -131,7 +134,7 @@ public final class HostSettingsStore {
             }
 
             @Override
-            public void opened(Set<String> families) throws IOException {
+            public void enabledFamilies(Set<String> families) throws IOException {
                 store.write(FORWARDING_FILE, new ForwardingState(boot(), Set.copyOf(families)));
             }
         };

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ManagerServices;
@@ -87,7 +87,7 @@ public final class JoinClient {
      *
      * @throws ControlException if the cluster rejects the join or is unreachable
      * @throws IOException if the data directory cannot be written or already belongs to a joined node
-     * @throws TunnelException if WireGuard is unavailable on this host
+     * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
     public static JoinResponse join(NodeStore store, JoinOptions options) throws IOException {
         return join(store, options, HostNetworks.attached(), null);
@@ -116,8 +116,8 @@ public final class JoinClient {
         }
         JoinToken token = parseToken(options);
         if (options.interfaceName() != null) {
-            requireNoOverlap(token, attached, Tunnels.interfaceNames(options.interfaceName()));
-            Tunnels.requireRoom(options.interfaceName());
+            requireNoOverlap(token, attached, WireGuardBackends.interfaceNames(options.interfaceName()));
+            WireGuardBackends.requireCreatable(options.interfaceName());
             UdpPorts.requireFreeWireGuard(options.mainPort(), options.sparePort());
         }
         RequestId recordedId = null;

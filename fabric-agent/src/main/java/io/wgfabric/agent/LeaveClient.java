@@ -1,14 +1,14 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.Confinement;
-import io.wgfabric.agent.wireguard.Firewall;
-import io.wgfabric.agent.wireguard.Forwarding;
-import io.wgfabric.agent.wireguard.Neighbours;
+import io.wgfabric.agent.wireguard.FirewallExceptions;
+import io.wgfabric.agent.wireguard.ForwardingConfigurator;
+import io.wgfabric.agent.wireguard.LeakGuard;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.NftablesFirewall;
 import io.wgfabric.agent.wireguard.PacketFilter;
-import io.wgfabric.agent.wireguard.Tunnel;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.wire.ProblemType;
@@ -25,7 +25,7 @@ public final class LeaveClient {
      * detects this and exits.
      *
      * @throws ControlException if no manager is reachable, in which case nothing has changed
-     * @throws TunnelException if the interfaces cannot be deleted
+     * @throws NetworkConfigException if the interfaces cannot be deleted
      */
     public static void leave(NodeStore store) throws IOException {
         NodeStore.Identity identity = store.identity();
@@ -47,18 +47,20 @@ public final class LeaveClient {
         NodeStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
-            Tunnel tunnel = Tunnels.open(interfaceName, store.keys().allPublic());
+            WireGuardBackend tunnel =
+                    WireGuardBackends.open(interfaceName, store.keys().allPublic());
             tunnel.tearDown();
             Set<Integer> ports = new DeviceGateway(store, identity).tearDown();
-            Firewall firewall = new Firewall();
-            Set<String> interfaces = Tunnels.allInterfaces(interfaceName);
-            new Forwarding(interfaces, store.hostSettings().forwarding(), firewall).set(Forwarding.Duty.NONE);
-            new PacketFilter(firewall, interfaceName, interfaces).keep(null);
+            NftablesFirewall firewall = new NftablesFirewall();
+            Set<String> interfaces = WireGuardBackends.allInterfaces(interfaceName);
+            new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
+                    .set(ForwardingConfigurator.Config.NONE);
+            new PacketFilter(firewall, interfaceName, interfaces).apply(null);
             new DnsConfigurator(interfaceName).clear();
-            new Neighbours(interfaces).keep(List.of(), false);
-            Ways noRoutes = Ways.none(ports);
-            tunnel.keep(noRoutes);
-            new Confinement(firewall, interfaceName).keep(noRoutes);
+            new FirewallExceptions(interfaces).apply(List.of(), false);
+            RouteConfig noRoutes = RouteConfig.empty(ports);
+            tunnel.applyRouting(noRoutes);
+            new LeakGuard(firewall, interfaceName).apply(noRoutes);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Prefix;
@@ -64,7 +64,7 @@ final class LocalNetworkMonitor {
         if (interfaceName == null) {
             return;
         }
-        Set<String> overlayInterfaces = Tunnels.allInterfaces(interfaceName);
+        Set<String> overlayInterfaces = WireGuardBackends.allInterfaces(interfaceName);
         List<HostNetworks.AttachedAddress> addresses = HostNetworks.attached();
         attached = HostNetworks.networks(addresses, overlayInterfaces);
         physicalNetworks = HostNetworks.physicalNetworks(addresses, overlayInterfaces);
@@ -87,7 +87,7 @@ final class LocalNetworkMonitor {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6
                 && interfaceName != null
-                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, Tunnels.allInterfaces(interfaceName));
+                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackends.allInterfaces(interfaceName));
         if (ipv6Disabled && !warnedAboutIpv6) {
             LOGGER.log(
                     Level.WARNING,
@@ -100,7 +100,8 @@ final class LocalNetworkMonitor {
 
     /** Returns the current addresses of this host, excluding overlay addresses. */
     Set<Address> addresses() {
-        Set<String> overlayInterfaces = interfaceName == null ? Set.of() : Tunnels.allInterfaces(interfaceName);
+        Set<String> overlayInterfaces =
+                interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
         return HostNetworks.attached().stream()
                 .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
                 .map(HostNetworks.AttachedAddress::address)

@@ -1,13 +1,13 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.paths.PingProber;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.agent.wireguard.Obstacles;
-import io.wgfabric.agent.wireguard.Tunnel;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.FirewallConflicts;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Endpoint;
@@ -106,7 +106,7 @@ public record LocalStatus(
      * Reads the status of the local node.
      *
      * @throws IOException if the data directory is unreadable or has no joined node
-     * @throws TunnelException if the interfaces cannot be read
+     * @throws NetworkConfigException if the interfaces cannot be read
      */
     public static LocalStatus read(NodeStore store) throws IOException {
         NodeStore.Identity identity = store.identity();
@@ -115,7 +115,8 @@ public record LocalStatus(
             throw new IOException("this node takes no part in the mesh");
         }
         Netmap netmap = netmap(store, identity);
-        Tunnel tunnel = Tunnels.open(interfaceName, store.keys().allPublic());
+        WireGuardBackend tunnel =
+                WireGuardBackends.open(interfaceName, store.keys().allPublic());
         ActualNetwork actual = tunnel.read();
         return new LocalStatus(
                 identity.cluster(),
@@ -125,7 +126,7 @@ public record LocalStatus(
                 netmap.member(identity.node()).map(Member::addresses).orElse(List.of()),
                 netmap.revision(),
                 interfaceName,
-                tunnel.backend(),
+                tunnel.description(),
                 actual.main().up(),
                 netmap.agents().stream()
                         .filter(member -> !member.id().equals(identity.node()))
@@ -143,7 +144,7 @@ public record LocalStatus(
                 .ifPresent(reason -> messages.add("this node has no tunnels: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
-                .filter(conflict -> conflict.way() == Obstacles.Way.THROUGH)
+                .filter(conflict -> conflict.hook() == FirewallConflicts.Hook.FORWARD)
                 .forEach(conflict -> messages.add(conflict.text()));
         return List.copyOf(messages);
     }
@@ -178,23 +179,27 @@ public record LocalStatus(
      * Finds the firewall rules on this host that drop inbound overlay traffic, or forwarded traffic if this node
      * forwards.
      */
-    public static List<Obstacles.Obstacle> firewallConflicts(Netmap netmap, NodeStore.Identity identity) {
+    public static List<FirewallConflicts.Conflict> firewallConflicts(Netmap netmap, NodeStore.Identity identity) {
         String name = identity.interfaceName();
         boolean forwards = netmap.member(identity.node())
                 .filter(member ->
-                        !DesiredNetworkFactory.forwarding(netmap, member).isNone())
+                        !DesiredNetworkFactory.forwarding(netmap, member).isEmpty())
                 .isPresent();
         boolean gateway =
                 netmap.member(identity.node()).filter(Member::isGateway).isPresent();
         return name == null
                 ? List.of()
-                : Obstacles.find(gateway ? Tunnels.allInterfaces(name) : Tunnels.interfaceNames(name)).stream()
-                        .filter(conflict -> forwards || conflict.way() == Obstacles.Way.IN)
+                : FirewallConflicts.find(
+                                gateway
+                                        ? WireGuardBackends.allInterfaces(name)
+                                        : WireGuardBackends.interfaceNames(name))
+                        .stream()
+                        .filter(conflict -> forwards || conflict.hook() == FirewallConflicts.Hook.INPUT)
                         .toList();
     }
 
     static List<String> warnings(Netmap netmap, String interfaceName, List<HostNetworks.AttachedAddress> addresses) {
-        return HostNetworks.overlaps(netmap.pools(), addresses, Tunnels.allInterfaces(interfaceName)).stream()
+        return HostNetworks.overlaps(netmap.pools(), addresses, WireGuardBackends.allInterfaces(interfaceName)).stream()
                 .map(HostNetworks.PoolOverlap::text)
                 .toList();
     }
@@ -308,7 +313,7 @@ public record LocalStatus(
      * Returns the relay through which a node is reached, or null if the path is direct. Uses longest-prefix matching on
      * the allowed IPs, as WireGuard does.
      */
-    private static @Nullable NodeName via(Member member, Netmap netmap, ActualPlane state, InterfaceSlot slot) {
+    private static @Nullable NodeName via(Member member, Netmap netmap, ActualInterface state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;
         }
@@ -329,7 +334,7 @@ public record LocalStatus(
         return nextHop.id().equals(member.id()) ? null : nextHop.name();
     }
 
-    private static @Nullable ActualPeer find(ActualPlane state, Member member, InterfaceSlot slot) {
+    private static @Nullable ActualPeer find(ActualInterface state, Member member, InterfaceSlot slot) {
         return state.peers().get(member.keys().key(slot));
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.wireguard.Packets;
+import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
@@ -50,10 +50,10 @@ final class ReconcileScope {
      *
      * @param settingsVersion see {@link HostSettingsStore#settingsVersion}
      */
-    record ActivityCounters(Packets packets, long settingsVersion) {
+    record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
         /** Returns whether the only traffic since the baseline was pings and replies, and no host setting changed. */
         boolean isIdleSince(ActivityCounters before, int nodeCount) {
-            Packets old = before.packets;
+            InterfaceCounters old = before.packets;
             long bytes = packets.bytes() - old.bytes();
             return settingsVersion == before.settingsVersion
                     && packets.sent() - old.sent() == packets.received() - old.received()

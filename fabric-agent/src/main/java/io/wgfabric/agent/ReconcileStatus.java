@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.Plan;
+import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.Heartbeat;
@@ -21,12 +21,12 @@ record ReconcileStatus(
             new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
 
     /** Returns the status after the plan for the given netmap version has been applied. */
-    ReconcileStatus after(StateVersion version, Plan plan, PeerStats newStats, Instant time) {
-        boolean reportAwaited = plan.changes().isEmpty() && plan.awaited().size() <= Heartbeat.MAX_AWAITED;
+    ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
+        boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
         return new ReconcileStatus(
                 version,
-                plan.settles() ? version : converged,
-                reportAwaited ? plan.awaited().stream().map(NodeId::new).toList() : List.of(),
+                plan.convergesWhenApplied() ? version : converged,
+                reportAwaited ? plan.pendingPeers().stream().map(NodeId::new).toList() : List.of(),
                 newStats,
                 time);
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.Change;
+import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeId;
 import java.time.Duration;
@@ -53,11 +53,12 @@ final class RoamingDetector {
      * value. Without them, {@code wireguard-go} 0.0.20220316 (Debian 12) keeps using a removed address for about 15 s
      * and sends nothing.
      */
-    static List<Change> resetEndpoints(ActualNetwork actual) {
+    static List<NetworkChange> resetEndpoints(ActualNetwork actual) {
         return Stream.of(ActualNetwork.MAIN, ActualNetwork.SPARE)
-                .flatMap(slot -> actual.plane(slot).peers().entrySet().stream()
+                .flatMap(slot -> actual.slot(slot).peers().entrySet().stream()
                         .flatMap(peer -> Stream.ofNullable(peer.getValue().endpoint())
-                                .<Change>map(endpoint -> new Change.SetEndpoint(slot, peer.getKey(), endpoint))))
+                                .<NetworkChange>map(
+                                        endpoint -> new NetworkChange.SetEndpoint(slot, peer.getKey(), endpoint))))
                 .toList();
     }
 

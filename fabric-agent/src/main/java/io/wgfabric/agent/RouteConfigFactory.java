@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.GatewaySettings;
@@ -68,7 +68,7 @@ final class RouteConfigFactory {
      * @param physicalNetworks the subnets attached to non-tunnel interfaces
      * @param managers {@code HOST:PORT} of each manager
      */
-    Ways create(
+    RouteConfig create(
             Netmap netmap,
             Member self,
             DesiredNetwork desired,
@@ -85,7 +85,7 @@ final class RouteConfigFactory {
         List<Prefix> remoteSubnets = Stream.concat(desired.pools().stream(), deviceRoutes)
                 .filter(network -> network.length() > 0 && !netmap.pools().contains(network))
                 .toList();
-        return new Ways(
+        return new RouteConfig(
                 desired.addresses(),
                 netmap.pools(),
                 remoteSubnets,

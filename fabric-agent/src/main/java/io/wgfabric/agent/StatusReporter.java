@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.nat.StunCodec;
-import io.wgfabric.agent.wireguard.SiteLines;
+import io.wgfabric.agent.wireguard.SubnetReachability;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.InterfaceSlot;
@@ -402,7 +402,8 @@ final class StatusReporter {
                 reason.isEmpty() ? null : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)),
                 duty == null
                         ? null
-                        : new Heartbeat.ForwardingReport(SiteLines.unreachable(duty.networks()), gateway.report()));
+                        : new Heartbeat.ForwardingReport(
+                                SubnetReachability.unreachable(duty.networks()), gateway.report()));
     }
 
     /**

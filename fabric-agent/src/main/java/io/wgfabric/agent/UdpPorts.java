@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
@@ -12,7 +12,7 @@ public final class UdpPorts {
     /**
      * Checks that both WireGuard ports are available.
      *
-     * @throws TunnelException if one is in use; the message names the option that changes it
+     * @throws NetworkConfigException if one is in use; the message names the option that changes it
      */
     public static void requireFreeWireGuard(int mainPort, int sparePort) {
         requireFree(mainPort, "--wireguard-port");
@@ -23,7 +23,7 @@ public final class UdpPorts {
         try (DatagramSocket socket = new DatagramSocket(null)) {
             socket.bind(new InetSocketAddress(port));
         } catch (SocketException e) {
-            throw new TunnelException(
+            throw new NetworkConfigException(
                     "UDP port " + port + " cannot be had (" + e.getMessage() + "); stop what uses it, or choose another"
                             + " with " + option,
                     e);

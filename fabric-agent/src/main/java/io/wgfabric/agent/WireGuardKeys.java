@@ -97,7 +97,7 @@ record WireGuardKeys(
 
     private static boolean isInstalled(ActualNetwork actual, InterfaceSlot slot, PrivateKey key) {
         int index = slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE;
-        return Objects.equals(actual.plane(index).publicKey(), key.publicKey());
+        return Objects.equals(actual.slot(index).publicKey(), key.publicKey());
     }
 
     @Override

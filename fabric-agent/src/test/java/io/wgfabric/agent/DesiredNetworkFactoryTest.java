@@ -11,7 +11,7 @@ import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.agent.wireguard.Forwarding;
+import io.wgfabric.agent.wireguard.ForwardingConfigurator;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.Address;
@@ -114,7 +114,7 @@ class DesiredNetworkFactoryTest {
         Member second = member(2, otherKeys, underlay(2), null);
         DesiredNetwork network = desired(ownKeys, first, second);
         assertNull(network.spare());
-        assertEquals(0, network.peers().get(0).plane());
+        assertEquals(0, network.peers().get(0).slot());
         assertEquals("192.0.2.2:51820", String.valueOf(network.peers().get(0).mainEndpoint()));
         DesiredPeer reversePeer =
                 desired(WireGuardKeys.generate(), second, first).peers().get(0);
@@ -149,11 +149,11 @@ class DesiredNetworkFactoryTest {
 
     @Test
     void usesSpareInterfaceWhileEitherEndHasLeftMain() {
-        assertEquals(1, peer(Phase.MOVE_OUT, null).plane());
-        assertEquals(1, peer(null, Phase.REKEY_MAIN).plane());
-        assertEquals(1, peer(Phase.MOVE_BACK, Phase.MOVE_OUT).plane());
-        assertEquals(0, peer(Phase.MOVE_BACK, null).plane());
-        assertEquals(0, peer(Phase.WAITING, Phase.WAITING).plane());
+        assertEquals(1, peer(Phase.MOVE_OUT, null).slot());
+        assertEquals(1, peer(null, Phase.REKEY_MAIN).slot());
+        assertEquals(1, peer(Phase.MOVE_BACK, Phase.MOVE_OUT).slot());
+        assertEquals(0, peer(Phase.MOVE_BACK, null).slot());
+        assertEquals(0, peer(Phase.WAITING, Phase.WAITING).slot());
     }
 
     @Test
@@ -173,7 +173,7 @@ class DesiredNetworkFactoryTest {
         assertNotNull(network.spare());
         assertEquals(keys.next(InterfaceSlot.SPARE), network.spare().privateKey());
         assertEquals(otherKeys.spare(), network.peers().get(0).spareKey());
-        assertEquals(0, network.peers().get(0).plane());
+        assertEquals(0, network.peers().get(0).slot());
     }
 
     @Test
@@ -183,10 +183,10 @@ class DesiredNetworkFactoryTest {
                     ownKeys,
                     member(1, ownKeys.publicKeys(), underlay(1), phase),
                     member(2, otherKeys, underlay(2), null));
-            assertEquals(phase == Phase.MOVE_BACK, network.main().atOnce());
+            assertEquals(phase == Phase.MOVE_BACK, network.main().force());
             assertEquals(
                     phase == Phase.REKEY_SPARE,
-                    network.spare() != null && network.spare().atOnce());
+                    network.spare() != null && network.spare().force());
         }
     }
 
@@ -271,7 +271,7 @@ class DesiredNetworkFactoryTest {
                         List.of(),
                         null,
                         pair -> known && pair.node().equals(other.id()) ? derived(pair.generation()) : null));
-        return network.peers().get(0).mainPreshared();
+        return network.peers().get(0).mainPsk();
     }
 
     /** A key gets its generation when it is published. No handshake uses it before then. */
@@ -293,8 +293,8 @@ class DesiredNetworkFactoryTest {
                                 pair -> derived(pair.generation())))
                 .peers()
                 .get(0);
-        assertEquals(derived(1), peer.mainPreshared());
-        assertNull(peer.sparePreshared());
+        assertEquals(derived(1), peer.mainPsk());
+        assertNull(peer.sparePsk());
         assertNotNull(peer.spareKey());
     }
 
@@ -423,17 +423,18 @@ class DesiredNetworkFactoryTest {
         Netmap netmap = netmap(peer, hub, router);
 
         assertEquals(
-                new Forwarding.Duty(true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),
+                new ForwardingConfigurator.Config(
+                        true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),
                 DesiredNetworkFactory.forwarding(netmap, hub));
         assertEquals(
-                new Forwarding.Duty(
+                new ForwardingConfigurator.Config(
                         false,
                         netmap.pools(),
                         List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("192.168.3.0/24")),
                         List.of()),
                 DesiredNetworkFactory.forwarding(netmap, router));
         assertEquals(
-                new Forwarding.Duty(false, netmap.pools(), List.of(), List.of()),
+                new ForwardingConfigurator.Config(false, netmap.pools(), List.of(), List.of()),
                 DesiredNetworkFactory.forwarding(netmap, peer));
     }
 }

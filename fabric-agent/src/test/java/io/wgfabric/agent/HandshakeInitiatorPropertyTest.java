@@ -94,7 +94,7 @@ class HandshakeInitiatorPropertyTest {
         DesiredPeer forward = desiredPeer(netmap, a, b);
         DesiredPeer reverse = desiredPeer(netmap, b, a);
         assertNotEquals(forward.initiator(), reverse.initiator(), context);
-        assertEquals(forward.plane(), reverse.plane(), context);
+        assertEquals(forward.slot(), reverse.slot(), context);
         DesiredPeer responder = forward.initiator() ? reverse : forward;
         assertNull(responder.mainEndpoint(), context);
         assertNull(responder.spareEndpoint(), context);

@@ -8,13 +8,13 @@ import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.Change;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.Plan;
+import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
+import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
-import io.wgfabric.agent.wireguard.SimulatedTunnel;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
@@ -82,7 +82,7 @@ class KeyRotationCrashTest {
     private static final class SimulatedAgent {
         final NodeId id;
         final Address address;
-        final SimulatedTunnel tunnel = new SimulatedTunnel();
+        final FakeWireGuardBackend tunnel = new FakeWireGuardBackend();
         final Map<PeerPair, PresharedKey> psks = new HashMap<>();
         WireGuardKeys stored;
         Netmap netmap;
@@ -230,7 +230,7 @@ class KeyRotationCrashTest {
             }
             // An agent that restarts here must recognize the key, or it would treat the interface as foreign.
             for (int slot = 0; slot < 2; slot++) {
-                PublicKey key = actual.plane(slot).publicKey();
+                PublicKey key = actual.slot(slot).publicKey();
                 assertTrue(key == null || node.stored.allPublic().contains(key), context);
             }
             DesiredNetwork desired = DesiredNetworkFactory.of(
@@ -244,8 +244,8 @@ class KeyRotationCrashTest {
                             List.of(),
                             null,
                             node.psks::get));
-            Plan plan = Reconciler.reconcile(desired, actual, NOW);
-            for (Change change : plan.changes()) {
+            ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);
+            for (NetworkChange change : plan.changes()) {
                 if (remaining-- == 0) {
                     return;
                 }
@@ -254,7 +254,7 @@ class KeyRotationCrashTest {
                     assertPaths(context + ", " + node.id + " after " + change);
                 }
             }
-            if (plan.settled()) {
+            if (plan.isConverged()) {
                 node.converged = node.netmap.revision();
                 publish(node);
             }
@@ -282,8 +282,8 @@ class KeyRotationCrashTest {
         }
 
         private static @Nullable ActualPeer entry(SimulatedAgent owner, SimulatedAgent peer, int slot) {
-            PublicKey key = peer.tunnel.read().plane(slot).publicKey();
-            return key == null ? null : owner.tunnel.read().plane(slot).peers().get(key);
+            PublicKey key = peer.tunnel.read().slot(slot).publicKey();
+            return key == null ? null : owner.tunnel.read().slot(slot).peers().get(key);
         }
 
         /** Completes every possible handshake: both ends must have each other's key, and one must be the initiator. */
@@ -307,7 +307,7 @@ class KeyRotationCrashTest {
         }
 
         private static PublicKey keyOf(SimulatedAgent node, int slot) {
-            return Objects.requireNonNull(node.tunnel.read().plane(slot).publicKey());
+            return Objects.requireNonNull(node.tunnel.read().slot(slot).publicKey());
         }
 
         private boolean isRotating() {

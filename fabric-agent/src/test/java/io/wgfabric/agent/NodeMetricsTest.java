@@ -3,9 +3,9 @@ package io.wgfabric.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Revision;
@@ -108,8 +108,8 @@ class NodeMetricsTest {
                             return PublicKey.of(key);
                         },
                         entry -> new ActualPeer(Set.of(), null, 0, null, entry.getValue(), 0)));
-        ActualPlane slot = new ActualPlane(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
-        return new ActualNetwork(slot, ActualPlane.absent());
+        ActualInterface slot = new ActualInterface(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
+        return new ActualNetwork(slot, ActualInterface.absent());
     }
 
     @Test

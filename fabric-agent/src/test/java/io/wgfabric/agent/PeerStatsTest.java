@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeEndpoints;
@@ -33,14 +33,14 @@ import org.junit.jupiter.api.Test;
 class PeerStatsTest {
     private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");
 
-    private static ActualPlane slot(ActualPeer... peers) {
+    private static ActualInterface slot(ActualPeer... peers) {
         Map<PublicKey, ActualPeer> byKey = new HashMap<>();
         for (ActualPeer peer : peers) {
             byte[] key = new byte[PublicKey.BYTES];
             key[0] = (byte) (byKey.size() + 1);
             byKey.put(PublicKey.of(key), peer);
         }
-        return new ActualPlane(true, true, 1420, null, 51820, Set.of(), byKey, Map.of());
+        return new ActualInterface(true, true, 1420, null, 51820, Set.of(), byKey, Map.of());
     }
 
     private static ActualPeer peer(@Nullable Instant handshake, long received, long sent) {
@@ -63,7 +63,7 @@ class PeerStatsTest {
 
     @Test
     void omitsAgesWithoutHandshakes() {
-        PeerStats stats = PeerStats.of(new ActualNetwork(slot(peer(null, 0, 92)), ActualPlane.absent()), NOW);
+        PeerStats stats = PeerStats.of(new ActualNetwork(slot(peer(null, 0, 92)), ActualInterface.absent()), NOW);
 
         assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of()), stats);
     }
@@ -71,7 +71,7 @@ class PeerStatsTest {
     @Test
     void futureHandshakeHasAgeZero() {
         PeerStats stats =
-                PeerStats.of(new ActualNetwork(slot(peer(NOW.plusSeconds(9), 1, 1)), ActualPlane.absent()), NOW);
+                PeerStats.of(new ActualNetwork(slot(peer(NOW.plusSeconds(9), 1, 1)), ActualInterface.absent()), NOW);
 
         assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of()), stats);
     }

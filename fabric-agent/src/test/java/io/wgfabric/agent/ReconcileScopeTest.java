@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.wireguard.Packets;
+import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.NodeEndpoints;
@@ -156,7 +156,7 @@ class ReconcileScopeTest {
     }
 
     private void setCounters(long received, long sent, long bytes) {
-        counters = Optional.of(new ReconcileScope.ActivityCounters(new Packets(received, sent, bytes), 0));
+        counters = Optional.of(new ReconcileScope.ActivityCounters(new InterfaceCounters(received, sent, bytes), 0));
     }
 
     private Netmap idleMeshOf(int size) {
@@ -196,7 +196,7 @@ class ReconcileScopeTest {
         assertNull(resync(netmap), "two nodes talk");
         setCounters(0, 3, 0);
         assertNull(resync(netmap), "the interface is a new one");
-        counters = Optional.of(new ReconcileScope.ActivityCounters(new Packets(0, 3, 0), 1));
+        counters = Optional.of(new ReconcileScope.ActivityCounters(new InterfaceCounters(0, 3, 0), 1));
         assertNull(resync(netmap), "the administrator has chosen an exit node");
         assertTrue(Objects.requireNonNull(resync(netmap)).idle());
         counters = Optional.empty();

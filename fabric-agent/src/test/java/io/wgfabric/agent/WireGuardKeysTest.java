@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.KeyRotation;
@@ -42,10 +42,10 @@ class WireGuardKeysTest {
                 phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
     }
 
-    private static ActualPlane slot(@Nullable PrivateKey key) {
+    private static ActualInterface slot(@Nullable PrivateKey key) {
         return key == null
-                ? ActualPlane.absent()
-                : new ActualPlane(true, true, 1420, key.publicKey(), 51820, Set.of(), Map.of(), Map.of());
+                ? ActualInterface.absent()
+                : new ActualInterface(true, true, 1420, key.publicKey(), 51820, Set.of(), Map.of(), Map.of());
     }
 
     private ActualNetwork actual(@Nullable PrivateKey spare) {

@@ -3,13 +3,13 @@ package io.wgfabric.simulation;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.agent.wireguard.Change;
-import io.wgfabric.agent.wireguard.Tunnel;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
-import io.wgfabric.agent.wireguard.Ways;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
@@ -92,8 +92,8 @@ final class AgentRehearsal {
         try {
             // The program 'true' is run in the place of each one, so nothing is changed, and no rule is found after it.
             Address own = Address.parse("192.0.2.1");
-            Tunnels.open("wgf0", Set.of(), List.of("true"))
-                    .keep(new Ways(
+            WireGuardBackends.open("wgf0", Set.of(), List.of("true"))
+                    .applyRouting(new RouteConfig(
                             List.of(own),
                             List.of(own.toPrefix()),
                             List.of(),
@@ -103,7 +103,7 @@ final class AgentRehearsal {
                             Set.of(),
                             Set.of(),
                             false));
-        } catch (TunnelException e) {
+        } catch (NetworkConfigException e) {
             // What was loaded until here is archived.
         }
     }
@@ -112,7 +112,7 @@ final class AgentRehearsal {
      * Takes the place of a tunnel. It never finds an interface, so the agent wants to make it, with all other nodes as
      * peers.
      */
-    private static final class Heard implements Tunnel {
+    private static final class Heard implements WireGuardBackend {
         /** Counts the configuration at the start, and the one with one more peer. */
         private final CountDownLatch enough = new CountDownLatch(2);
 
@@ -120,13 +120,14 @@ final class AgentRehearsal {
 
         @Override
         public ActualNetwork read() {
-            return new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         }
 
         @Override
-        public void apply(List<Change> changes) {
-            for (Change change : changes) {
-                if (change instanceof Change.SetPrivateKey key && key.peers().size() > most) {
+        public void apply(List<NetworkChange> changes) {
+            for (NetworkChange change : changes) {
+                if (change instanceof NetworkChange.SetPrivateKey key
+                        && key.peers().size() > most) {
                     most = key.peers().size();
                     enough.countDown();
                 }
@@ -139,7 +140,7 @@ final class AgentRehearsal {
         }
 
         @Override
-        public String backend() {
+        public String description() {
             return "none";
         }
     }

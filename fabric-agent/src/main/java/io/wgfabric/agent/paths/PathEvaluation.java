@@ -147,7 +147,7 @@ final class PathEvaluation {
         long received = 0;
         long sent = 0;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
-            ActualPeer entry = actual.plane(slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
+            ActualPeer entry = actual.slot(slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
                     .peers()
                     .get(peer.keys().key(slot));
             if (entry != null) {

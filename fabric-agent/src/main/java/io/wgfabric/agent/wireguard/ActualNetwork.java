@@ -3,21 +3,21 @@ package io.wgfabric.agent.wireguard;
 import io.wgfabric.api.PublicKey;
 import java.util.Set;
 
-/** The interfaces of this node as the system reports them: plane 0 and, during a rotation, plane 1. */
-public record ActualNetwork(ActualPlane main, ActualPlane spare) {
-    /** The number of the plane that always exists and carries all pairs at rest. */
+/** The observed state of this node's WireGuard interfaces: the main one and, during a key rotation, the spare. */
+public record ActualNetwork(ActualInterface main, ActualInterface spare) {
+    /** The index of the main interface slot, which always exists and carries all traffic outside key rotations. */
     public static final int MAIN = 0;
 
-    /** The number of the plane that exists while a key is rotated. */
+    /** The index of the spare interface slot, which exists during a key rotation. */
     public static final int SPARE = 1;
 
-    /** @param number {@link #MAIN} or {@link #SPARE} */
-    public ActualPlane plane(int number) {
-        return number == MAIN ? main : spare;
+    /** Returns the interface in slot {@link #MAIN} or {@link #SPARE}. */
+    public ActualInterface slot(int slot) {
+        return slot == MAIN ? main : spare;
     }
 
-    /** Returns these interfaces without the peers that have other keys. */
-    public ActualNetwork only(Set<PublicKey> keys) {
-        return new ActualNetwork(main.only(keys), spare.only(keys));
+    /** Returns a copy that contains only the peers with the given public keys. */
+    public ActualNetwork filterPeers(Set<PublicKey> keys) {
+        return new ActualNetwork(main.filterPeers(keys), spare.filterPeers(keys));
     }
 }

@@ -10,16 +10,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer entry as WireGuard reports it.
+ * The observed state of a peer, as reported by WireGuard.
  *
- * @param allowedIps the prefixes that it owns on its interface
- * @param endpoint where packets to it go now: configured, or learned from what it sent; null if neither
- * @param keepaliveSeconds 0 if off
- * @param lastHandshake when a handshake was last completed since the entry exists (the kernel's tool gives whole
- *     seconds), or null if never
- * @param receivedBytes since the entry exists
- * @param sentBytes since the entry exists
- * @param presharedKey {@link PresharedKey#NONE} if it has none
+ * @param allowedIps the prefixes that the peer owns on its interface
+ * @param endpoint the current endpoint, configured or learned from received packets; null if unknown
+ * @param keepaliveSeconds the persistent keepalive interval; 0 if disabled
+ * @param lastHandshake the time of the latest handshake since the peer was added, or null if none; the kernel backend
+ *     reports whole seconds
+ * @param receivedBytes bytes received since the peer was added
+ * @param sentBytes bytes sent since the peer was added
+ * @param presharedKey {@link PresharedKey#NONE} if the peer has no PSK
  */
 public record ActualPeer(
         Set<Prefix> allowedIps,
@@ -30,14 +30,14 @@ public record ActualPeer(
         long sentBytes,
         PresharedKey presharedKey) {
 
-    /** The lifetime of a session; WireGuard refuses to use one that is older (REJECT_AFTER_TIME). */
+    /** The age after which WireGuard stops using a session (REJECT_AFTER_TIME). */
     public static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
 
     public ActualPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
     }
 
-    /** Makes an entry without a pre-shared key. */
+    /** Creates a peer without a PSK. */
     public ActualPeer(
             Set<Prefix> allowedIps,
             @Nullable Endpoint endpoint,
@@ -48,7 +48,7 @@ public record ActualPeer(
         this(allowedIps, endpoint, keepaliveSeconds, lastHandshake, receivedBytes, sentBytes, PresharedKey.NONE);
     }
 
-    /** Whether a handshake was completed so lately that its session can still carry packets. */
+    /** Returns whether the session from the latest handshake can still carry packets. */
     public boolean isLive(Instant now) {
         return lastHandshake != null && !lastHandshake.plus(SESSION_LIFETIME).isBefore(now);
     }

@@ -9,25 +9,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The desired state of this node's WireGuard interfaces. At rest a node has plane 0 alone; plane 1 exists while
- * {@code spare} is given, which is while a key of this node or of one of its peers is being rotated.
+ * The desired state of this node's WireGuard interfaces. Normally only the main interface exists. The spare exists
+ * while a key of this node or of one of its peers is being rotated.
  *
- * @param addresses the overlay addresses of this node, at most one of each family, set on both planes
- * @param pools the prefixes that are routed to plane 0; one without an address of its family is left out. A /0 is
- *     routed there by the table for exit nodes, which {@link RoutingRules} puts into force
+ * @param addresses this node's overlay addresses, at most one per family, assigned to both interfaces
+ * @param pools the prefixes routed to the main interface; those of a family without an address are skipped. A /0 goes
+ *     into the exit node table, which {@link PolicyRoutingRules} activates
  * @param mtu the MTU of both interfaces, 1280 to 65535 bytes; see {@link #DEFAULT_MTU}
- * @param main plane 0
- * @param spare plane 1, or null if it shall not exist
- * @param peers the other nodes that this one may reach; no two share a node id, an allowed address or a key
+ * @param main the key and port of the main interface (slot 0)
+ * @param spare the key and port of the spare interface (slot 1), or null if it should not exist
+ * @param peers the nodes that this node may reach; their node IDs, allowed IPs and keys must be unique
  */
 public record DesiredNetwork(
         List<Address> addresses,
         List<Prefix> pools,
         int mtu,
-        PlaneKey main,
-        @Nullable PlaneKey spare,
+        InterfaceKey main,
+        @Nullable InterfaceKey spare,
         List<DesiredPeer> peers) {
-    /** 1500 bytes of Ethernet less the 80 bytes that WireGuard over IPv6 adds. */
+    /** The Ethernet MTU of 1500 bytes minus the 80-byte overhead of WireGuard over IPv6. */
     public static final int DEFAULT_MTU = 1420;
 
     private static final int MIN_MTU = 1280;
@@ -56,23 +56,23 @@ public record DesiredNetwork(
         Set<PublicKey> mainKeys = new HashSet<>();
         Set<PublicKey> spareKeys = new HashSet<>();
         for (DesiredPeer peer : peers) {
-            boolean fresh = ids.add(peer.nodeId()) && mainKeys.add(peer.mainKey());
-            fresh &= peer.spareKey() == null || spareKeys.add(peer.spareKey());
+            boolean unique = ids.add(peer.nodeId()) && mainKeys.add(peer.mainKey());
+            unique &= peer.spareKey() == null || spareKeys.add(peer.spareKey());
             for (Prefix prefix : peer.allowedIps()) {
-                fresh &= allowed.add(prefix);
+                unique &= allowed.add(prefix);
             }
-            if (!fresh) {
+            if (!unique) {
                 throw new IllegalArgumentException(
                         "node " + peer.nodeId() + " shares its id, a key or an address with another node");
             }
-            if (peer.plane() == ActualNetwork.SPARE && !hasSpare) {
+            if (peer.slot() == ActualNetwork.SPARE && !hasSpare) {
                 throw new IllegalArgumentException(
                         "the pair with node " + peer.nodeId() + " shall be on plane 1, which this node has not");
             }
         }
     }
 
-    /** Returns this network for a host on which IPv6 is switched off, without the parts that would fail there. */
+    /** Returns a copy without IPv6 addresses and prefixes, for a host on which IPv6 is disabled. */
     public DesiredNetwork withoutIpv6() {
         return new DesiredNetwork(
                 addresses.stream().filter(Address::isV4).toList(),
@@ -83,18 +83,15 @@ public record DesiredNetwork(
                 peers.stream().map(DesiredPeer::withoutIpv6).toList());
     }
 
-    DesiredNetwork withPeers(List<DesiredPeer> others) {
-        return new DesiredNetwork(addresses, pools, mtu, main, spare, others);
+    DesiredNetwork withPeers(List<DesiredPeer> newPeers) {
+        return new DesiredNetwork(addresses, pools, mtu, main, spare, newPeers);
     }
 
-    @Nullable PlaneKey plane(int number) {
-        return number == ActualNetwork.MAIN ? main : spare;
+    @Nullable InterfaceKey slot(int slot) {
+        return slot == ActualNetwork.MAIN ? main : spare;
     }
 
-    /**
-     * Returns this node's address of the same family as the prefix: the source address of packets that are routed
-     * there.
-     */
+    /** Returns the source address for a route to the prefix: this node's address of the same family. */
     @Nullable Address sourceFor(Prefix prefix) {
         for (Address address : addresses) {
             if (address.isV4() == prefix.isV4()) {

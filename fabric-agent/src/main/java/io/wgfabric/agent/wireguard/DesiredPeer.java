@@ -10,44 +10,44 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another node as this one shall reach it.
+ * The desired WireGuard configuration for one remote node.
  *
- * <p>Exactly one node of a pair is its initiator. Only there the endpoints and the keepalive are configured; the other
- * one learns the endpoint from the handshake and so cannot begin one. Two nodes that begin at the same moment overwrite
- * each other's handshake and exchange nothing for 5 s or more.
+ * <p>Exactly one node of a pair is the initiator, and only it configures endpoints and a keepalive. The responder
+ * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
+ * stall traffic for 5 s or more.
  *
- * @param nodeId the stable id of the other node
- * @param allowedIps its overlay addresses, a /32 and a /128, the same on both planes
- * @param mainKey its public key on plane 0
- * @param spareKey its public key on plane 1, or null as long as it has none
- * @param plane where the pair shall be: 0 or 1
- * @param initiator whether this node begins the handshakes of the pair
- * @param mainEndpoint where the initiator reaches plane 0 of the other node, or null if unknown
- * @param spareEndpoint where the initiator reaches plane 1 of the other node, or null if unknown
- * @param keepaliveSeconds 1 to 65535, or 0 for none; with none the pair stays silent until the initiator sends
- * @param mainPreshared the pre-shared key of the pair on plane 0, or {@link PresharedKey#NONE}; null as long as it is
- *     not known: then the pair is not configured there rather than without it; an entry that has one stays
- * @param sparePreshared the pre-shared key of the pair on plane 1, as {@code mainPreshared}
+ * @param nodeId the stable ID of the remote node
+ * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
+ * @param mainKey the public key of its main interface
+ * @param spareKey the public key of its spare interface, or null if it has none
+ * @param slot the interface slot that the pair should use: 0 or 1
+ * @param initiator whether this node initiates the pair's handshakes
+ * @param mainEndpoint the endpoint of the remote main interface, or null if unknown
+ * @param spareEndpoint the endpoint of the remote spare interface, or null if unknown
+ * @param keepaliveSeconds 1 to 65535, or 0 to keep the pair silent until the initiator sends
+ * @param mainPsk the pair's PSK on the main interface, or {@link PresharedKey#NONE}; null if not yet known, in which
+ *     case the peer is not configured there, except that an existing entry with a PSK is kept
+ * @param sparePsk the pair's PSK on the spare interface, with the same conventions
  */
 public record DesiredPeer(
         String nodeId,
         Set<Prefix> allowedIps,
         PublicKey mainKey,
         @Nullable PublicKey spareKey,
-        int plane,
+        int slot,
         boolean initiator,
         @Nullable Endpoint mainEndpoint,
         @Nullable Endpoint spareEndpoint,
         int keepaliveSeconds,
-        @Nullable PresharedKey mainPreshared,
-        @Nullable PresharedKey sparePreshared) {
+        @Nullable PresharedKey mainPsk,
+        @Nullable PresharedKey sparePsk) {
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
-        if (plane != ActualNetwork.MAIN && plane != ActualNetwork.SPARE) {
-            throw new IllegalArgumentException("a node has the planes 0 and 1, not " + plane);
+        if (slot != ActualNetwork.MAIN && slot != ActualNetwork.SPARE) {
+            throw new IllegalArgumentException("a node has the planes 0 and 1, not " + slot);
         }
-        if (plane == ActualNetwork.SPARE && spareKey == null) {
+        if (slot == ActualNetwork.SPARE && spareKey == null) {
             throw new IllegalArgumentException("node " + nodeId + " has no key for plane 1");
         }
         if (keepaliveSeconds < 0 || keepaliveSeconds > 65_535) {
@@ -55,13 +55,13 @@ public record DesiredPeer(
         }
     }
 
-    /** Makes a peer without pre-shared keys. */
+    /** Creates a peer without PSKs. */
     public DesiredPeer(
             String nodeId,
             Set<Prefix> allowedIps,
             PublicKey mainKey,
             @Nullable PublicKey spareKey,
-            int plane,
+            int slot,
             boolean initiator,
             @Nullable Endpoint mainEndpoint,
             @Nullable Endpoint spareEndpoint,
@@ -71,7 +71,7 @@ public record DesiredPeer(
                 allowedIps,
                 mainKey,
                 spareKey,
-                plane,
+                slot,
                 initiator,
                 mainEndpoint,
                 spareEndpoint,
@@ -94,24 +94,24 @@ public record DesiredPeer(
                 prefixes,
                 mainKey,
                 spareKey,
-                plane,
+                slot,
                 initiator,
                 mainEndpoint,
                 spareEndpoint,
                 seconds,
-                mainPreshared,
-                sparePreshared);
+                mainPsk,
+                sparePsk);
     }
 
-    @Nullable PresharedKey preshared(int onPlane) {
-        return onPlane == ActualNetwork.MAIN ? mainPreshared : sparePreshared;
+    @Nullable PresharedKey psk(int slotIndex) {
+        return slotIndex == ActualNetwork.MAIN ? mainPsk : sparePsk;
     }
 
-    @Nullable PublicKey key(int onPlane) {
-        return onPlane == ActualNetwork.MAIN ? mainKey : spareKey;
+    @Nullable PublicKey key(int slotIndex) {
+        return slotIndex == ActualNetwork.MAIN ? mainKey : spareKey;
     }
 
-    @Nullable Endpoint endpoint(int onPlane) {
-        return onPlane == ActualNetwork.MAIN ? mainEndpoint : spareEndpoint;
+    @Nullable Endpoint endpoint(int slotIndex) {
+        return slotIndex == ActualNetwork.MAIN ? mainEndpoint : spareEndpoint;
     }
 }

@@ -7,106 +7,109 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The programs by which a host chooses its name servers. Each is told of the agent's in its own way. */
+/** The service that manages a host's DNS configuration, with which the agent registers its DNS server. */
 public enum HostResolver {
-    /** systemd-resolved sends the fabric's domains to a server of the fabric's link, and no other. */
+    /** Split DNS through systemd-resolved: only the overlay's domains go to the server on the overlay link. */
     RESOLVED,
-    /** NetworkManager does the same where it runs dnsmasq. */
+    /** Split DNS through NetworkManager's dnsmasq. */
     NETWORK_MANAGER,
-    /** resolvconf knows neither domains nor ports: the agent is the first server, at port 53, and passes other names on. */
+    /**
+     * DNS through resolvconf, which supports neither split DNS nor ports. The agent is the first name server, on port
+     * 53, and forwards other queries.
+     */
     RESOLVCONF,
-    /** Somebody else writes {@code /etc/resolv.conf}, which is left alone. */
+    /** An unsupported program manages {@code /etc/resolv.conf}, so the agent does not change it. */
     NONE;
 
-    private static final Path FILE = Path.of("/etc/resolv.conf");
-    private static final Commands COMMANDS = new Commands(List.of());
+    private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
+    private static final ProcessRunner RUNNER = new ProcessRunner(List.of());
 
-    /** Returns the text of resolv.conf(5); empty if it cannot be read. */
-    public static String settings() {
+    /** Returns the contents of resolv.conf(5), or an empty string if it cannot be read. */
+    public static String readResolvConf() {
         try {
-            return Files.readString(FILE, StandardCharsets.ISO_8859_1);
+            return Files.readString(RESOLV_CONF, StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             return "";
         }
     }
 
-    /** Returns the program that is in charge now, by those settings and by what runs. */
-    public static HostResolver of(String settings) {
-        if (settings.contains("nameserver 127.0.0.53") && Files.isDirectory(Path.of("/run/systemd/resolve"))) {
+    /** Detects the active DNS manager from the contents of resolv.conf and the running services. */
+    public static HostResolver detect(String resolvConf) {
+        if (resolvConf.contains("nameserver 127.0.0.53") && Files.isDirectory(Path.of("/run/systemd/resolve"))) {
             return RESOLVED;
         }
-        if (settings.contains("nameserver 127.") && Files.exists(Path.of("/run/NetworkManager/dnsmasq.pid"))) {
+        if (resolvConf.contains("nameserver 127.") && Files.exists(Path.of("/run/NetworkManager/dnsmasq.pid"))) {
             return NETWORK_MANAGER;
         }
-        // A cache on the loopback interface would pass questions to the agent, which knows no other server.
-        boolean writes = settings.contains("by resolvconf")
-                && !settings.contains("nameserver 127.")
-                && !settings.contains("nameserver ::1");
-        return writes && Files.isDirectory(Path.of("/run/resolvconf")) ? RESOLVCONF : NONE;
+        // A caching resolver on loopback would forward queries to the agent, which would have no upstream.
+        boolean managedByResolvconf = resolvConf.contains("by resolvconf")
+                && !resolvConf.contains("nameserver 127.")
+                && !resolvConf.contains("nameserver ::1");
+        return managedByResolvconf && Files.isDirectory(Path.of("/run/resolvconf")) ? RESOLVCONF : NONE;
     }
 
     /**
-     * Tells it of the agent's server.
+     * Registers the agent's DNS server with this resolver.
      *
-     * @param domains the fabric's own, in which short names are searched, and then all others that the server is for
-     * @throws TunnelException if it does not take that
+     * @param domains the overlay's search domain, followed by all other domains that the server handles
+     * @throws NetworkConfigException if the resolver rejects the configuration
      */
-    public void register(String link, Endpoint server, List<String> domains) {
+    public void register(String interfaceName, Endpoint server, List<String> domains) {
         switch (this) {
             case RESOLVED -> {
-                // The server comes last: until the link is no default route, it would get all names.
-                run("", "resolvectl default-route " + link + " no");
-                run("", "resolvectl domain " + link + " " + String.join(" ~", domains));
-                run("", "resolvectl dnssec " + link + " no");
-                run("", "resolvectl dnsovertls " + link + " no");
-                run("", "resolvectl dns " + link + " " + server);
+                // Set the server last. Until default-route is off, it would receive all queries.
+                run("", "resolvectl default-route " + interfaceName + " no");
+                run("", "resolvectl domain " + interfaceName + " " + String.join(" ~", domains));
+                run("", "resolvectl dnssec " + interfaceName + " no");
+                run("", "resolvectl dnsovertls " + interfaceName + " no");
+                run("", "resolvectl dns " + interfaceName + " " + server);
             }
             case NETWORK_MANAGER ->
-                dnsmasq(
-                        link,
+                configureDnsmasq(
+                        interfaceName,
                         "server=/" + String.join("/", domains) + "/" + server.address() + "#" + server.port() + "\n");
             case RESOLVCONF ->
                 run(
                         "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n",
-                        "resolvconf -a " + entry(link));
+                        "resolvconf -a " + resolvconfEntry(interfaceName));
             case NONE -> {}
         }
     }
 
-    /** Takes back what {@link #register} told it; nothing happens if it was not told. */
-    public void withdraw(String link) {
+    /** Reverts {@link #register}. Does nothing if the server is not registered. */
+    public void unregister(String interfaceName) {
         switch (this) {
-            case RESOLVED -> COMMANDS.run("resolvectl", "revert", link);
-            case NETWORK_MANAGER -> dnsmasq(link, "");
-            case RESOLVCONF -> COMMANDS.run("resolvconf", "-d", entry(link));
+            case RESOLVED -> RUNNER.run("resolvectl", "revert", interfaceName);
+            case NETWORK_MANAGER -> configureDnsmasq(interfaceName, "");
+            case RESOLVCONF -> RUNNER.run("resolvconf", "-d", resolvconfEntry(interfaceName));
             case NONE -> {}
         }
     }
 
-    /** Returns a name that both Debian's resolvconf and openresolv put before those of physical lines. */
-    private static String entry(String link) {
-        return "tun0." + link;
+    /** Returns an entry name that both Debian's resolvconf and openresolv order before physical interfaces. */
+    private static String resolvconfEntry(String interfaceName) {
+        return "tun0." + interfaceName;
     }
 
-    private static void dnsmasq(String link, String line) {
-        Path file = Path.of("/etc/NetworkManager/dnsmasq.d", "wgfabric-" + link + ".conf");
+    private static void configureDnsmasq(String interfaceName, String config) {
+        Path file = Path.of("/etc/NetworkManager/dnsmasq.d", "wgfabric-" + interfaceName + ".conf");
         try {
-            if (!line.isEmpty()) {
-                Files.writeString(file, line);
+            if (!config.isEmpty()) {
+                Files.writeString(file, config);
             } else if (!Files.deleteIfExists(file)) {
                 return;
             }
         } catch (IOException e) {
-            throw new TunnelException("cannot write " + e.getMessage(), e);
+            throw new NetworkConfigException("cannot write " + e.getMessage(), e);
         }
         run("", "nmcli general reload dns-full");
     }
 
     private static void run(String input, String command) {
-        Commands.Output output =
-                COMMANDS.run(List.of(command.split(" ", -1)), input.getBytes(StandardCharsets.US_ASCII));
-        if (!output.ok()) {
-            throw new TunnelException("'" + command + "' failed: " + output.reason());
+        ProcessRunner.Result result =
+                RUNNER.run(List.of(command.split(" ", -1)), input.getBytes(StandardCharsets.US_ASCII));
+        if (!result.isSuccess()) {
+            throw new NetworkConfigException("'" + command + "' failed: " + result.errorMessage());
         }
     }
 }

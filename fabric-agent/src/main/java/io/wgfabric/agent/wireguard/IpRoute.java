@@ -4,5 +4,5 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
 import org.jspecify.annotations.Nullable;
 
-/** A route to an interface of this node, with the preferred source address if it has one. */
+/** A route through one of this node's interfaces, with an optional preferred source address. */
 public record IpRoute(Prefix destination, @Nullable Address source) {}

@@ -9,82 +9,78 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops packets that come in from the fabric and that no rule of the access policy allows. It decides before the
- * addresses of packets are rewritten, so a port that a container engine publishes is closed like any other. Answers to
- * a flow that began here pass; all other packets are looked at one by one, so a rule that goes closes flows that are
- * under way. Used by one thread.
+ * Enforces the access policy with nftables by dropping inbound overlay packets that no rule allows. Filtering happens
+ * before DNAT, so it also covers ports that a container engine publishes. Replies to outbound flows are accepted. All
+ * other packets are checked individually, so removing a rule also cuts established flows. Not thread-safe.
  */
 public final class PacketFilter {
-    /**
-     * The beginning of the table's name. The name of the node's interface follows, since one host may have several
-     * nodes.
-     */
-    private static final String TABLE = "wgfabric_";
+    /** The prefix of the table name. The interface name is appended because a host may run several nodes. */
+    private static final String TABLE_PREFIX = "wgfabric_";
 
-    private final Firewall firewall;
+    private final NftablesFirewall firewall;
     private final String table;
     private final String interfaces;
     private final boolean hasInterfaces;
-    private @Nullable Scope scope;
+    private @Nullable Config applied;
     private String rules = "";
-    private boolean withdrawn;
+    private boolean removed;
 
     /**
-     * The packets that are let in.
+     * The inbound traffic that the packet filter allows.
      *
-     * @param rules the rules of the access policy, for this node
-     * @param own this node's addresses
-     * @param behind the networks and devices behind this node, but for the internet
-     * @param elsewhere the addresses of other nodes and the networks behind those, where this node only passes packets
-     *     on: the receiver decides
-     * @param services the TCP ports at which this node serves the fabric itself
-     * @param signals the UDP ports at which nodes tell each other of dead ways, and ask for names
-     * @param shared the addresses that this node has as a gateway, where devices ask for names
-     * @param known the only sources of the fabric's own packets, such as echo requests; null for all nodes
+     * @param rules the access policy rules that apply to this node
+     * @param addresses this node's overlay addresses
+     * @param localSubnets the subnets and devices behind this node, excluding the internet
+     * @param relayedPrefixes the addresses and subnets of other nodes to which this node only relays; the destination
+     *     node filters them
+     * @param tcpServicePorts the TCP ports of this node's cluster services
+     * @param udpServicePorts the UDP ports for dead-path signals and DNS
+     * @param gatewayAddresses this node's gateway addresses, to which devices send DNS queries
+     * @param serviceSources the only sources allowed to use cluster services and echo requests; null for all nodes
      */
-    public record Scope(
+    public record Config(
             List<FilterRule> rules,
-            List<Address> own,
-            List<Prefix> behind,
-            List<Prefix> elsewhere,
-            Set<Integer> services,
-            Set<Integer> signals,
-            List<Address> shared,
-            @Nullable List<Prefix> known) {}
+            List<Address> addresses,
+            List<Prefix> localSubnets,
+            List<Prefix> relayedPrefixes,
+            Set<Integer> tcpServicePorts,
+            Set<Integer> udpServicePorts,
+            List<Address> gatewayAddresses,
+            @Nullable List<Prefix> serviceSources) {}
 
-    /** @param names the names of the interfaces of both planes */
-    public PacketFilter(Firewall firewall, String interfaceName, Set<String> names) {
+    /** Creates a packet filter for the overlay interfaces in {@code names}. */
+    public PacketFilter(NftablesFirewall firewall, String interfaceName, Set<String> names) {
         this.firewall = firewall;
-        table = TABLE + interfaceName;
+        table = TABLE_PREFIX + interfaceName;
         hasInterfaces = !names.isEmpty();
         interfaces =
                 names.stream().sorted().map(name -> '"' + name + '"').collect(Collectors.joining(", ", "{ ", " }"));
     }
 
     /**
-     * Brings the rules into force, and puts them back if somebody took them away.
+     * Installs the filter rules, or restores them if another program has removed them.
      *
-     * @param wanted the same object while nothing has changed; null to let in everything
-     * @return why more is let in than that; empty if it is not
+     * @param config the configuration, which should be the same instance while unchanged; null to allow all traffic
+     * @return the reason why the filter is not enforced; empty if it is
      */
     @SuppressWarnings("ReferenceEquality")
-    public String keep(@Nullable Scope wanted) {
+    public String apply(@Nullable Config config) {
         if (!hasInterfaces) {
-            return wanted == null ? "" : "an application has its own tunnel here, and keeps its own rules";
+            return config == null ? "" : "an application has its own tunnel here, and keeps its own rules";
         }
-        if (wanted == null) {
-            if (!withdrawn) {
-                firewall.drop(table);
-                scope = null;
-                withdrawn = true;
+        if (config == null) {
+            if (!removed) {
+                firewall.delete(table);
+                applied = null;
+                removed = true;
             }
             return "";
         }
-        if (wanted != scope) {
-            rules = PacketRules.of(wanted, interfaces);
-            scope = wanted;
+        if (config != applied) {
+            rules = PacketFilterRenderer.render(config, interfaces);
+            applied = config;
         }
-        withdrawn = false;
-        return firewall.keep(table, rules);
+        removed = false;
+        return firewall.apply(table, rules);
     }
 }

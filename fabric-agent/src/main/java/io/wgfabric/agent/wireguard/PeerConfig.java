@@ -9,11 +9,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer entry as it is configured on one plane.
+ * The configuration of a peer on one WireGuard interface.
  *
- * @param endpoint null on the responder of the pair, or if unknown
- * @param keepaliveSeconds 0 for none
- * @param presharedKey {@link PresharedKey#NONE} for none
+ * @param endpoint null if this node is the responder or the endpoint is unknown
+ * @param keepaliveSeconds 0 to disable
+ * @param presharedKey {@link PresharedKey#NONE} if there is no PSK
  */
 public record PeerConfig(
         PublicKey key,
@@ -26,7 +26,7 @@ public record PeerConfig(
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
     }
 
-    /** Makes an entry without a pre-shared key. */
+    /** Creates a peer configuration without a PSK. */
     public PeerConfig(PublicKey key, Set<Prefix> allowedIps, @Nullable Endpoint endpoint, int keepaliveSeconds) {
         this(key, allowedIps, endpoint, keepaliveSeconds, PresharedKey.NONE);
     }

@@ -5,14 +5,14 @@ import java.util.Arrays;
 import java.util.Base64;
 
 /**
- * A WireGuard pre-shared key of 32 bytes; zeros are none, as WireGuard itself has it. It has no readable text form and
- * is compared in constant time. Immutable.
+ * An immutable 32-byte WireGuard pre-shared key (PSK). As in WireGuard, all zeros means no key. It is compared in
+ * constant time, and {@code toString} does not reveal it.
  */
 public final class PresharedKey {
-    /** The length of a key, in bytes. */
+    /** The key length in bytes. */
     public static final int BYTES = 32;
 
-    /** No pre-shared key. */
+    /** The all-zero key, which means that no PSK is used. */
     public static final PresharedKey NONE = new PresharedKey(new byte[BYTES]);
 
     private final byte[] bytes;
@@ -22,9 +22,9 @@ public final class PresharedKey {
     }
 
     /**
-     * The key with these bytes, which are copied.
+     * Creates a key from a copy of the bytes.
      *
-     * @throws IllegalArgumentException if it is not 32 bytes
+     * @throws IllegalArgumentException if the length is not 32 bytes
      */
     public static PresharedKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
@@ -37,12 +37,12 @@ public final class PresharedKey {
         return equals(NONE);
     }
 
-    /** A copy of the 32 bytes. The caller wipes it. */
+    /** Returns a copy of the key bytes, which the caller must zero. */
     public byte[] secretBytes() {
         return bytes.clone();
     }
 
-    /** The 64 lower-case hexadecimal digits of the userspace protocol, in ASCII. The caller wipes them. */
+    /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
     byte[] secretHex() {
         byte[] hex = new byte[2 * BYTES];
         for (int i = 0; i < BYTES; i++) {
@@ -52,8 +52,8 @@ public final class PresharedKey {
         return hex;
     }
 
-    /** Returns the key with these hexadecimal digits, in ASCII. */
-    static PresharedKey ofHex(byte[] text, int start) {
+    /** Parses a key from the ASCII hex digits at {@code start}. */
+    static PresharedKey fromHex(byte[] text, int start) {
         byte[] key = new byte[BYTES];
         for (int i = 0; i < BYTES; i++) {
             key[i] = (byte)
@@ -62,7 +62,7 @@ public final class PresharedKey {
         return new PresharedKey(key);
     }
 
-    /** The 44 characters of Base64 that {@code wg} reads, in ASCII. The caller wipes them. */
+    /** Returns the key as 44 ASCII Base64 characters for {@code wg}. The caller must zero the array. */
     byte[] secretBase64() {
         return Base64.getEncoder().encode(bytes);
     }

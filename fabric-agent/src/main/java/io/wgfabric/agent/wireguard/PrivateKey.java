@@ -8,11 +8,11 @@ import java.util.Base64;
 import org.bouncycastle.math.ec.rfc7748.X25519;
 
 /**
- * A WireGuard private key: a Curve25519 scalar of 32 bytes (RFC 7748 section 5), always clamped. It has no readable
- * text form and is compared in constant time. The bytes can be wiped; a wiped key only keeps its public key.
+ * A WireGuard private key: a clamped 32-byte Curve25519 scalar (RFC 7748 section 5). It is compared in constant time,
+ * and {@code toString} does not reveal it. After {@link #wipe}, only the public key remains available.
  */
 public final class PrivateKey {
-    /** The length of a key, in bytes. */
+    /** The key length in bytes. */
     public static final int BYTES = 32;
 
     private final byte[] bytes;
@@ -26,7 +26,7 @@ public final class PrivateKey {
         this.publicKey = PublicKey.of(point);
     }
 
-    /** A new key from this source of randomness. */
+    /** Generates a new random key. */
     public static PrivateKey generate(SecureRandom random) {
         byte[] bytes = new byte[BYTES];
         random.nextBytes(bytes);
@@ -34,9 +34,9 @@ public final class PrivateKey {
     }
 
     /**
-     * The key with these bytes, which are copied and clamped (RFC 7748 section 5).
+     * Creates a key from a clamped copy of the bytes (RFC 7748 section 5).
      *
-     * @throws IllegalArgumentException if it is not 32 bytes
+     * @throws IllegalArgumentException if the length is not 32 bytes
      */
     public static PrivateKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
@@ -51,8 +51,8 @@ public final class PrivateKey {
         return bytes;
     }
 
-    /** Whether it has these bytes, as an interface tells them; compared in constant time. */
-    boolean isOf(byte[] secret) {
+    /** Compares this key in constant time with raw key bytes read from an interface. */
+    boolean matches(byte[] secret) {
         return MessageDigest.isEqual(bytes, secret);
     }
 
@@ -61,7 +61,7 @@ public final class PrivateKey {
     }
 
     /**
-     * A copy of the 32 bytes, for storing them sealed or in a file that only the owner reads. The caller wipes it.
+     * Returns a copy of the key bytes, for sealed storage or an owner-only file. The caller must zero it.
      *
      * @throws IllegalStateException if the key was wiped
      */
@@ -73,7 +73,7 @@ public final class PrivateKey {
         return copy;
     }
 
-    /** The 64 lower-case hexadecimal digits of the userspace protocol, in ASCII. The caller wipes them. */
+    /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
     byte[] secretHex() {
         byte[] raw = secretBytes();
         byte[] hex = new byte[2 * BYTES];
@@ -85,7 +85,7 @@ public final class PrivateKey {
         return hex;
     }
 
-    /** The 44 characters of Base64 that {@code wg} reads, in ASCII. The caller wipes them. */
+    /** Returns the key as 44 ASCII Base64 characters for {@code wg}. The caller must zero the array. */
     byte[] secretBase64() {
         byte[] raw = secretBytes();
         byte[] text = Base64.getEncoder().encode(raw);
@@ -93,7 +93,7 @@ public final class PrivateKey {
         return text;
     }
 
-    /** Overwrites the bytes; the key cannot be used any more. Repeating it does nothing. */
+    /** Zeroes the key bytes, which makes the key unusable. Idempotent. */
     public void wipe() {
         wiped = true;
         Arrays.fill(bytes, (byte) 0);
@@ -106,7 +106,7 @@ public final class PrivateKey {
                 && publicKey.equals(key.publicKey);
     }
 
-    /** Returns a hash of the public key, so that it says nothing about the secret. */
+    /** Returns the hash code of the public key, which reveals nothing about the secret. */
     @Override
     public int hashCode() {
         return publicKey.hashCode();

@@ -17,104 +17,112 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Compares the desired state of the data plane with its actual state. Pure: the same arguments give the same plan, and
- * what does not differ is never touched.
+ * Computes the changes that bring the WireGuard interfaces from their actual to their desired state. It is a pure
+ * function and never touches what already matches.
  *
- * <p>The order makes every step safe on its own: a node that is no member any more goes first, so that no failure of a
- * later step keeps it in; then come interfaces, keys of new interfaces, new peers, routes, keys of interfaces that no
- * pair uses any more, and only then what is superfluous. A plan that was carried out in part leaves a state from which
- * the next plan leads to the same end.
+ * <p>The order makes each step safe on its own. Removed nodes go first, so that a later failure cannot preserve their
+ * access. Then follow interfaces, initial keys, new peers, routes, key rotations on drained interfaces, and finally
+ * removals. After a partially applied plan, the next plan reaches the same end state.
  *
- * <p>A key is never changed, and plane 1 never removed, while a pair that shall go elsewhere still has its only live
- * session there: that waits until the pair has moved ({@link Plan#settled} is false until then). A pair that shall stay
- * on the plane does not hold it back.
+ * <p>A key is not replaced, and the spare interface is not deleted, while a migrating peer has its only live session
+ * there; {@link ReconcilePlan#isConverged} is false until it has migrated. A peer that stays on the interface does not
+ * delay the change.
  */
 public final class Reconciler {
 
     private Reconciler() {}
 
-    /** @param now the wall clock that the handshake times of {@code actual} were taken with */
-    public static Plan reconcile(DesiredNetwork desired, ActualNetwork actual, Instant now) {
-        PairMoves moves = PairMoves.decide(desired, actual, now);
-        List<PlaneDiff> planes = new ArrayList<>();
-        planes.add(new PlaneDiff(MAIN, desired, desired.main(), actual.main(), moves, now));
-        PlaneKey spare = desired.spare();
+    /**
+     * Returns the plan that turns {@code actual} into {@code desired}.
+     *
+     * @param now the current time on the wall clock that produced the handshake times in {@code actual}
+     */
+    public static ReconcilePlan reconcile(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+        PeerSlotAssignment assignment = PeerSlotAssignment.decide(desired, actual, now);
+        List<InterfaceDiff> diffs = new ArrayList<>();
+        diffs.add(new InterfaceDiff(MAIN, desired, desired.main(), actual.main(), assignment, now));
+        InterfaceKey spare = desired.spare();
         if (spare != null) {
-            planes.add(new PlaneDiff(SPARE, desired, spare, actual.spare(), moves, now));
+            diffs.add(new InterfaceDiff(SPARE, desired, spare, actual.spare(), assignment, now));
         }
-        List<Change> changes = new ArrayList<>();
-        planes.forEach(plane -> plane.removeStrangers(changes));
-        planes.forEach(plane -> plane.setUpLink(changes));
-        planes.forEach(plane -> plane.setFirstKey(changes));
-        planes.forEach(plane -> plane.addPeers(changes));
-        putRoutes(desired, actual, moves, changes);
-        planes.forEach(plane -> plane.changeKey(changes));
-        planes.forEach(plane -> plane.removePeers(changes));
+        List<NetworkChange> changes = new ArrayList<>();
+        diffs.forEach(diff -> diff.removeUnknownPeers(changes));
+        diffs.forEach(diff -> diff.setUpLink(changes));
+        diffs.forEach(diff -> diff.setInitialKey(changes));
+        diffs.forEach(diff -> diff.addPeers(changes));
+        putRoutes(desired, actual, assignment, changes);
+        diffs.forEach(diff -> diff.rotateKey(changes));
+        diffs.forEach(diff -> diff.removeStalePeers(changes));
         removeRoutes(desired, actual.main(), changes);
-        planes.forEach(plane -> plane.removeAddresses(changes));
+        diffs.forEach(diff -> diff.removeAddresses(changes));
         if (spare == null && actual.spare().exists()) {
-            giveUpSpare(desired, actual.spare(), moves, now, changes);
+            retireSpare(desired, actual.spare(), assignment, now, changes);
         }
-        return new Plan(changes, moves.awaited());
+        return new ReconcilePlan(changes, assignment.pendingPeers());
     }
 
     /**
-     * Removes plane 1 once no session there is alive, and not when the last pair has left it on this end: the agent of
-     * the other end may have stopped before it could move its own. As long as that end sends, its packets keep the
-     * session alive, and nothing of ours does; a node that is no member any more loses it at once.
+     * Deletes the spare interface once it has no live session. Waiting for the last local migration is not enough,
+     * because the remote agent may have stopped before moving its own route. Only the remote end's packets keep such a
+     * session alive. A node that has left the cluster is removed immediately.
      */
-    private static void giveUpSpare(
-            DesiredNetwork desired, ActualPlane spare, PairMoves moves, Instant now, List<Change> changes) {
-        Set<Prefix> known = new TreeSet<>();
-        desired.peers().forEach(peer -> known.addAll(peer.allowedIps()));
-        boolean alive = moves.holds(SPARE);
+    private static void retireSpare(
+            DesiredNetwork desired,
+            ActualInterface spare,
+            PeerSlotAssignment assignment,
+            Instant now,
+            List<NetworkChange> changes) {
+        Set<Prefix> memberPrefixes = new TreeSet<>();
+        desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
+        boolean inUse = assignment.isStillInUse(SPARE);
         for (Map.Entry<PublicKey, ActualPeer> peer : spare.peers().entrySet()) {
-            if (Collections.disjoint(peer.getValue().allowedIps(), known)) {
-                changes.add(new Change.RemovePeer(SPARE, peer.getKey()));
+            if (Collections.disjoint(peer.getValue().allowedIps(), memberPrefixes)) {
+                changes.add(new NetworkChange.RemovePeer(SPARE, peer.getKey()));
                 continue;
             }
-            alive |= peer.getValue().isLive(now);
-            boolean idle = Collections.disjoint(peer.getValue().allowedIps(), moves.onSpare());
+            inUse |= peer.getValue().isLive(now);
+            boolean idle = Collections.disjoint(peer.getValue().allowedIps(), assignment.sparePrefixes());
             if (idle && peer.getValue().keepaliveSeconds() > 0) {
-                changes.add(new Change.SetKeepalive(SPARE, peer.getKey(), 0));
+                changes.add(new NetworkChange.SetKeepalive(SPARE, peer.getKey(), 0));
             }
         }
-        if (!alive) {
-            changes.add(new Change.DeleteInterface(SPARE));
+        if (!inUse) {
+            changes.add(new NetworkChange.DeleteInterface(SPARE));
         }
     }
 
     /**
-     * Adds the routes of the pools, then those of the pairs that move: to plane 1 by a more specific route, back by
-     * removing it.
+     * Adds the pool routes, then the route changes for migrating peers. A more specific route moves a peer to the spare
+     * interface, and removing it moves the peer back.
      */
-    private static void putRoutes(DesiredNetwork desired, ActualNetwork actual, PairMoves moves, List<Change> changes) {
-        Map<Prefix, IpRoute> wanted = poolRoutes(desired);
-        wanted.forEach((prefix, route) -> {
+    private static void putRoutes(
+            DesiredNetwork desired, ActualNetwork actual, PeerSlotAssignment assignment, List<NetworkChange> changes) {
+        Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
+        desiredRoutes.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {
-                changes.add(new Change.PutRoute(MAIN, prefix, route.source()));
+                changes.add(new NetworkChange.PutRoute(MAIN, prefix, route.source()));
             }
         });
-        Map<Prefix, IpRoute> exceptions = actual.spare().routes();
-        for (Prefix prefix : moves.onSpare()) {
+        Map<Prefix, IpRoute> spareRoutes = actual.spare().routes();
+        for (Prefix prefix : assignment.sparePrefixes()) {
             Address source = desired.sourceFor(prefix);
-            // A plane 1 that is given up is left alone but for what leaves it.
-            if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source), exceptions.get(prefix))) {
-                changes.add(new Change.PutRoute(SPARE, prefix, source));
+            // A spare interface that is being retired only has routes removed.
+            if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source), spareRoutes.get(prefix))) {
+                changes.add(new NetworkChange.PutRoute(SPARE, prefix, source));
             }
         }
-        for (Prefix prefix : exceptions.keySet()) {
-            if (!moves.onSpare().contains(prefix)) {
-                changes.add(new Change.RemoveRoute(SPARE, prefix));
+        for (Prefix prefix : spareRoutes.keySet()) {
+            if (!assignment.sparePrefixes().contains(prefix)) {
+                changes.add(new NetworkChange.RemoveRoute(SPARE, prefix));
             }
         }
     }
 
-    private static void removeRoutes(DesiredNetwork desired, ActualPlane main, List<Change> changes) {
-        Map<Prefix, IpRoute> wanted = poolRoutes(desired);
+    private static void removeRoutes(DesiredNetwork desired, ActualInterface main, List<NetworkChange> changes) {
+        Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         for (Prefix prefix : main.routes().keySet()) {
-            if (!wanted.containsKey(prefix)) {
-                changes.add(new Change.RemoveRoute(MAIN, prefix));
+            if (!desiredRoutes.containsKey(prefix)) {
+                changes.add(new NetworkChange.RemoveRoute(MAIN, prefix));
             }
         }
     }

@@ -14,12 +14,12 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The configuration protocol of userspace WireGuard over its Unix socket (wireguard.com/xplatform, "Configuration
- * Protocol"). One connection for each request, each with a limit of time. Requests and answers may contain a private
- * key; whoever gets them wipes them.
+ * A client for the Unix socket of userspace WireGuard's configuration protocol, UAPI (wireguard.com/xplatform). Each
+ * request uses its own connection and timeout. Requests and responses may contain private keys, which the caller must
+ * zero.
  */
 final class UapiSocket {
-    private static final int MAX_ANSWER_BYTES = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
     private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] GET = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -31,8 +31,8 @@ final class UapiSocket {
         this.timeout = timeout;
     }
 
-    /** Whether a process listens. */
-    boolean isServed() {
+    /** Returns whether a process is listening on the socket. */
+    boolean isListening() {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             return channel.connect(UnixDomainSocketAddress.of(path));
         } catch (IOException e) {
@@ -40,15 +40,19 @@ final class UapiSocket {
         }
     }
 
-    /** The configuration and the counters, in the text form of the protocol. */
+    /** Returns the interface's configuration and counters in UAPI text format. */
     byte[] get() {
         return request(GET);
     }
 
-    /** @param request with all its lines and the empty one at the end; returns the answer, which has {@code errno} */
+    /**
+     * Sends a request and returns the response, which ends with {@code errno}.
+     *
+     * @param request the complete request, including the terminating empty line
+     */
     byte[] request(byte[] request) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        SecretBytes answer = new SecretBytes(MAX_ANSWER_BYTES);
+        SecretBuffer response = new SecretBuffer(MAX_RESPONSE_BYTES);
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
                 Selector selector = Selector.open()) {
             channel.configureBlocking(false);
@@ -63,38 +67,38 @@ final class UapiSocket {
                 channel.write(out);
             }
             key.interestOps(SelectionKey.OP_READ);
-            receive(channel, selector, deadline, answer);
+            receive(channel, selector, deadline, response);
         } catch (IOException e) {
-            throw new TunnelException("no answer from " + path + ": " + e.getMessage(), e);
+            throw new NetworkConfigException("no answer from " + path + ": " + e.getMessage(), e);
         }
-        byte[] bytes = answer.take();
+        byte[] bytes = response.drain();
         if (bytes == null) {
-            throw new TunnelException("the answer from " + path + " is larger than is sensible");
+            throw new NetworkConfigException("the answer from " + path + " is larger than is sensible");
         }
         return bytes;
     }
 
-    private void receive(SocketChannel channel, Selector selector, long deadline, SecretBytes answer)
+    private void receive(SocketChannel channel, Selector selector, long deadline, SecretBuffer response)
             throws IOException {
         ByteBuffer in = ByteBuffer.allocate(8 << 10);
-        while (!answer.endsWith(END) && !answer.isFull()) {
+        while (!response.endsWith(END) && !response.hasOverflowed()) {
             await(selector, deadline);
             if (channel.read(in) < 0) {
                 return;
             }
-            answer.append(in.array(), in.position());
+            response.append(in.array(), in.position());
             Arrays.fill(in.array(), 0, in.position(), (byte) 0);
             in.clear();
         }
     }
 
     private void await(Selector selector, long deadline) throws IOException {
-        long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-        if (left <= 0) {
-            throw new TunnelException(
+        long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+        if (remainingMillis <= 0) {
+            throw new NetworkConfigException(
                     "no answer from " + path + " in " + timeout.toMillis() + " ms: its process is overloaded or hangs");
         }
-        selector.select(left);
+        selector.select(remainingMillis);
         selector.selectedKeys().clear();
     }
 }

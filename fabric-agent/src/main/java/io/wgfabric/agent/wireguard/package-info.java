@@ -1,8 +1,8 @@
 /**
- * The data plane of a node: what WireGuard shall do ({@link io.wgfabric.agent.wireguard.DesiredNetwork}), what it does
- * ({@link io.wgfabric.agent.wireguard.ActualNetwork}), the pure comparison of both
- * ({@link io.wgfabric.agent.wireguard.Reconciler}) and the port that carries out the difference
- * ({@link io.wgfabric.agent.wireguard.Tunnel}).
+ * The data plane of a node: the desired WireGuard state ({@link io.wgfabric.agent.wireguard.DesiredNetwork}), the
+ * actual state ({@link io.wgfabric.agent.wireguard.ActualNetwork}), the pure function that diffs them
+ * ({@link io.wgfabric.agent.wireguard.Reconciler}) and the backend that applies the changes
+ * ({@link io.wgfabric.agent.wireguard.WireGuardBackend}).
  */
 @NullMarked
 package io.wgfabric.agent.wireguard;

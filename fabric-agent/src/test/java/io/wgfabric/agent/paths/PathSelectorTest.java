@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.ActualPlane;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Endpoint;
@@ -118,11 +118,11 @@ class PathSelectorTest {
             members.addAll(List.of(others));
             Netmap netmap = new Netmap(
                     ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("10.9.0.0/24")), members);
-            ActualPlane main = new ActualPlane(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
+            ActualInterface main = new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
             Map<NodeId, PeerPath> all = paths.select(
                     netmap,
                     self,
-                    new ActualNetwork(main, ActualPlane.absent()),
+                    new ActualNetwork(main, ActualInterface.absent()),
                     node -> pings.getOrDefault(node, PingResult.NONE),
                     now);
             PeerPath path = all.get(other.id());
@@ -143,11 +143,11 @@ class PathSelectorTest {
                     null,
                     Topology.HUB,
                     null);
-            ActualPlane main = new ActualPlane(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
+            ActualInterface main = new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
             return paths.select(
                             netmap,
                             self,
-                            new ActualNetwork(main, ActualPlane.absent()),
+                            new ActualNetwork(main, ActualInterface.absent()),
                             node -> pings.getOrDefault(node, PingResult.NONE),
                             now)
                     .get(other.id());
@@ -199,8 +199,8 @@ class PathSelectorTest {
                 List.of(),
                 List.of(hubA, hubB, publicPeer, left, right, newer, natPeer));
         ActualNetwork actual = new ActualNetwork(
-                new ActualPlane(true, true, 1420, key(99), 51820, Set.of(), local.peers, Map.of()),
-                ActualPlane.absent());
+                new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), local.peers, Map.of()),
+                ActualInterface.absent());
         Predicate<Member> affectsOthers = peer -> local.paths.select(
                 all,
                 all.filterMembers(member -> member.isHub() || member.equals(peer)),
@@ -595,7 +595,7 @@ class PathSelectorTest {
                 .select(
                         withoutRelays,
                         left,
-                        new ActualNetwork(ActualPlane.absent(), ActualPlane.absent()),
+                        new ActualNetwork(ActualInterface.absent(), ActualInterface.absent()),
                         node -> PingResult.NONE,
                         now);
         assertTrue(all.get(right.id()) instanceof PeerPath.Direct);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks the rules with firewalld itself, in a network namespace and with a message bus of its own. Needs root,
+ * Tests the firewall exceptions against a real firewalld, in a network namespace with a private D-Bus. Requires root,
  * firewalld and dbus-daemon.
  */
 @Tag("coexistence")
@@ -26,54 +26,56 @@ class FirewalldTest {
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
-    private Path folder;
+    private Path tempDir;
 
-    /** Opens WireGuard's own port, as the administrator has to do. */
-    private static void openLine(Commands there) {
-        assertTrue(there.run("firewall-cmd", "--zone=trusted", "--add-interface=eth0")
-                .ok());
+    /** Allows WireGuard's own UDP traffic, as an administrator would have to. */
+    private static void trustUnderlay(ProcessRunner runner) {
+        assertTrue(runner.run("firewall-cmd", "--zone=trusted", "--add-interface=eth0")
+                .isSuccess());
     }
 
     @Test
-    void nodesReachEachOtherPastFirewalld() throws IOException {
+    void allowsOverlayTrafficThroughFirewalld() throws IOException {
         for (String program : List.of("firewalld", "dbus-daemon")) {
-            assertTrue(Commands.locate(program) != null, "'" + program + "' is not installed");
+            assertTrue(ProcessRunner.locate(program) != null, "'" + program + "' is not installed");
         }
-        String bus = "unix:path=" + folder.resolve("bus");
+        String bus = "unix:path=" + tempDir.resolve("bus");
         Path config = Files.writeString(
-                folder.resolve("bus.conf"),
+                tempDir.resolve("bus.conf"),
                 "<busconfig><listen>" + bus + "</listen><policy context='default'><allow user='*'/><allow own='*'/>"
                         + "<allow send_destination='*' eavesdrop='true'/><allow eavesdrop='true'/></policy></busconfig>");
-        try (Lab lab = Lab.open()) {
-            Lab.Node one = lab.add("a");
-            Lab.Node other = lab.add("b");
-            lab.settle();
-            List<String> prefix = new ArrayList<>(other.prefix());
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node client = testbed.add("a");
+            WireGuardTestbed.Node server = testbed.add("b");
+            testbed.converge();
+            List<String> prefix = new ArrayList<>(server.prefix());
             prefix.addAll(List.of("env", "DBUS_SYSTEM_BUS_ADDRESS=" + bus));
-            Commands there = new Commands(prefix);
-            Process daemon = there.start(List.of("dbus-daemon", "--nofork", "--config-file=" + config));
-            await().until(() -> Files.exists(folder.resolve("bus")));
-            Process firewalld = there.start(List.of("firewalld", "--nofork", "--nopid"));
+            ProcessRunner runner = new ProcessRunner(prefix);
+            Process daemon = runner.start(List.of("dbus-daemon", "--nofork", "--config-file=" + config));
+            await().until(() -> Files.exists(tempDir.resolve("bus")));
+            Process firewalld = runner.start(List.of("firewalld", "--nofork", "--nopid"));
             try {
                 await().atMost(Duration.ofSeconds(60))
-                        .until(() -> there.run("firewall-cmd", "--state").ok());
-                openLine(there);
-                assertFalse(PacketFilterTest.reaches(one, other.v4, 5432), "it lets in little");
-                Neighbours neighbours = new Neighbours(Tunnels.interfaceNames(other.interfaceName), there);
-                neighbours.keep(POOLS, false);
-                assertTrue(PacketFilterTest.reaches(one, other.v4, 5432));
-                assertTrue(PacketFilterTest.reaches(one, other.v6, 5432));
+                        .until(() -> runner.run("firewall-cmd", "--state").isSuccess());
+                trustUnderlay(runner);
+                assertFalse(PacketFilterTest.canReach(client, server.v4, 5432), "it lets in little");
+                FirewallExceptions exceptions =
+                        new FirewallExceptions(WireGuardBackends.interfaceNames(server.interfaceName), runner);
+                exceptions.apply(POOLS, false);
+                assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
+                assertTrue(PacketFilterTest.canReach(client, server.v6, 5432));
 
-                // firewalld forgets what was not written down, as after a change of its configuration.
-                assertTrue(there.run("firewall-cmd", "--complete-reload").ok());
-                openLine(there);
-                new Neighbours(Tunnels.interfaceNames(other.interfaceName), there).keep(POOLS, false);
-                assertTrue(PacketFilterTest.reaches(one, other.v4, 5432));
+                // A reload, as after a configuration change, discards firewalld's runtime settings.
+                assertTrue(runner.run("firewall-cmd", "--complete-reload").isSuccess());
+                trustUnderlay(runner);
+                new FirewallExceptions(WireGuardBackends.interfaceNames(server.interfaceName), runner)
+                        .apply(POOLS, false);
+                assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
 
-                neighbours.keep(List.of(), false);
+                exceptions.apply(List.of(), false);
                 assertEquals(
                         "eth0",
-                        there.run("firewall-cmd", "--zone=trusted", "--list-interfaces")
+                        runner.run("firewall-cmd", "--zone=trusted", "--list-interfaces")
                                 .text()
                                 .strip());
             } finally {

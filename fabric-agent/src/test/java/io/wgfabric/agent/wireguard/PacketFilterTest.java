@@ -18,19 +18,19 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks the rules in nft itself, between nodes with real tunnels. */
+/** Tests the packet filter with real nftables, between nodes with real WireGuard tunnels. */
 @Tag("host")
 class PacketFilterTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
 
-    /** An address in a network behind one of the nodes. */
+    /** An address in a subnet behind one of the nodes. */
     private static final Address PRINTER = Address.parse("192.168.7.9");
 
-    private static PacketFilter.Scope scope(Lab.Node node, FilterRule... rules) {
-        return new PacketFilter.Scope(
+    private static PacketFilter.Config config(WireGuardTestbed.Node node, FilterRule... rules) {
+        return new PacketFilter.Config(
                 List.of(rules),
                 List.of(node.v4, node.v6),
-                node.behind,
+                node.subnets,
                 POOLS,
                 Set.of(7443),
                 Set.of(51_819),
@@ -38,7 +38,7 @@ class PacketFilterTest {
                 null);
     }
 
-    private static FilterRule from(Lab.Node node, String... ports) {
+    private static FilterRule allowFrom(WireGuardTestbed.Node node, String... ports) {
         return new FilterRule(
                 List.of(node.v4.toPrefix(), node.v6.toPrefix()),
                 null,
@@ -48,88 +48,89 @@ class PacketFilterTest {
     }
 
     /**
-     * Whether packets come in at a port. Nobody listens there: a packet that comes in is refused by the machine, and
-     * one that is dropped is not answered.
+     * Returns whether a TCP connection attempt passes the filter. Nothing listens on the port, so an accepted attempt
+     * is refused and a dropped one times out.
      */
-    static boolean reaches(Lab.Node from, Address to, int port) {
-        Commands there = new Commands(from.prefix());
-        Commands.Output output = there.run("timeout", "1", "bash", "-c", "</dev/tcp/" + to + "/" + port);
-        assertFalse(output.ok(), "somebody listens");
-        return output.error().contains("refused");
+    static boolean canReach(WireGuardTestbed.Node from, Address to, int port) {
+        ProcessRunner runner = new ProcessRunner(from.prefix());
+        ProcessRunner.Result result = runner.run("timeout", "1", "bash", "-c", "</dev/tcp/" + to + "/" + port);
+        assertFalse(result.isSuccess(), "somebody listens");
+        return result.stderr().contains("refused");
     }
 
-    private static Firewall firewall(Lab.Node node) {
-        return new Firewall(new Commands(node.prefix()));
+    private static NftablesFirewall firewall(WireGuardTestbed.Node node) {
+        return new NftablesFirewall(new ProcessRunner(node.prefix()));
     }
 
-    private static PacketFilter filter(Lab.Node node, Firewall firewall) {
-        return new PacketFilter(firewall, node.interfaceName, Tunnels.interfaceNames(node.interfaceName));
+    private static PacketFilter filter(WireGuardTestbed.Node node, NftablesFirewall firewall) {
+        return new PacketFilter(firewall, node.interfaceName, WireGuardBackends.interfaceNames(node.interfaceName));
     }
 
     @Test
-    void onlyWhatARuleOpensComesIn() throws IOException {
-        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
-        try (Lab lab = Lab.open()) {
-            Lab.Node web = lab.add("a");
-            Lab.Node laptop = lab.add("b");
-            Lab.Node db = lab.add("c");
-            db.behind = List.of(PRINTER.toPrefix());
+    void acceptsOnlyTrafficAllowedByRules() throws IOException {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node web = testbed.add("a");
+            WireGuardTestbed.Node laptop = testbed.add("b");
+            WireGuardTestbed.Node db = testbed.add("c");
+            db.subnets = List.of(PRINTER.toPrefix());
             db.run("ip", "addr", "add", PRINTER.toString(), "dev", "lo");
-            lab.settle();
-            Firewall firewall = firewall(db);
+            testbed.converge();
+            NftablesFirewall firewall = firewall(db);
             PacketFilter filter = filter(db, firewall);
-            assertEquals("", filter.keep(scope(db, from(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
+            assertEquals("", filter.apply(config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
 
             for (Address address : List.of(db.v4, db.v6)) {
-                assertTrue(reaches(web, address, 5432), "opened");
-                assertTrue(reaches(web, address, 8020), "the end of a range");
-                assertFalse(reaches(web, address, 22), "no rule opens it");
-                assertFalse(reaches(laptop, address, 5432), "not for this one");
-                assertTrue(reaches(laptop, address, 7443), "the fabric's own");
-                assertEquals(0, laptop.lostOf(1, address), "ways are watched");
+                assertTrue(canReach(web, address, 5432), "opened");
+                assertTrue(canReach(web, address, 8020), "the end of a range");
+                assertFalse(canReach(web, address, 22), "no rule opens it");
+                assertFalse(canReach(laptop, address, 5432), "not for this one");
+                assertTrue(canReach(laptop, address, 7443), "the fabric's own");
+                assertEquals(0, laptop.countLostPings(1, address), "ways are watched");
             }
             for (Address address : List.of(laptop.v4, laptop.v6)) {
-                assertTrue(reaches(db, address, 22), "what begins here is answered");
-                assertEquals(0, db.lostOf(1, address));
+                assertTrue(canReach(db, address, 22), "what begins here is answered");
+                assertEquals(0, db.countLostPings(1, address));
             }
 
             FilterRule printer =
-                    new FilterRule(List.of(web.v4.toPrefix()), db.behind, List.of(PortRange.parse("icmp")));
-            PacketFilter.Scope scope = scope(db, from(web, "tcp/5432"), printer);
-            filter.keep(scope);
-            assertEquals(1, laptop.lostOf(1, PRINTER));
-            Lab.Traffic shut = laptop.startTraffic(PRINTER);
+                    new FilterRule(List.of(web.v4.toPrefix()), db.subnets, List.of(PortRange.parse("icmp")));
+            PacketFilter.Config config = config(db, allowFrom(web, "tcp/5432"), printer);
+            filter.apply(config);
+            assertEquals(1, laptop.countLostPings(1, PRINTER));
+            WireGuardTestbed.PingStream blockedPing = laptop.startPing(PRINTER);
             for (int i = 0; i < 20; i++) {
                 db.run("nft", "flush", "ruleset");
                 assertFalse(
                         db.run("nft", "list", "tables").isEmpty(),
                         "somebody took all rules away but those that are held");
-                filter.keep(scope);
+                filter.apply(config);
             }
-            Lab.Counted none = shut.stop();
-            assertTrue(none.sent() > 20 && none.lost() >= none.sent() - 1, none::toString);
-            assertFalse(reaches(laptop, db.v4, 22));
-            Lab.Traffic flow = web.startTraffic(PRINTER);
+            WireGuardTestbed.PingStats blockedStats = blockedPing.stop();
+            assertTrue(
+                    blockedStats.sent() > 20 && blockedStats.lost() >= blockedStats.sent() - 1, blockedStats::toString);
+            assertFalse(canReach(laptop, db.v4, 22));
+            WireGuardTestbed.PingStream flow = web.startPing(PRINTER);
             await().until(() -> Files.size(flow.log()) > 500);
-            filter.keep(scope(db, from(web, "tcp/5432")));
-            long answered = Files.size(flow.log());
-            assertEquals(1, laptop.lostOf(1, PRINTER), "takes a second");
-            assertTrue(Files.size(flow.log()) < answered + 500, "a flow that was open is closed with its rule");
+            filter.apply(config(db, allowFrom(web, "tcp/5432")));
+            long logSize = Files.size(flow.log());
+            assertEquals(1, laptop.countLostPings(1, PRINTER), "takes a second");
+            assertTrue(Files.size(flow.log()) < logSize + 500, "a flow that was open is closed with its rule");
             flow.stop();
 
-            // The port is published as a container engine does it.
+            // Publish a port with DNAT, as a container engine does.
             db.run(
                     "nft",
                     "add table ip nat; add chain ip nat pre { type nat hook prerouting priority dstnat; };"
                             + " add rule ip nat pre tcp dport 8080 redirect to 5432");
-            assertFalse(reaches(web, db.v4, 8080), "the port that was asked for counts");
-            assertTrue(reaches(web, db.v4, 5432));
+            assertFalse(canReach(web, db.v4, 8080), "the port that was asked for counts");
+            assertTrue(canReach(web, db.v4, 5432));
 
-            filter.keep(new PacketFilter.Scope(
-                    List.of(), List.of(db.v4), List.of(), db.behind, Set.of(), Set.of(51_819), List.of(), null));
-            assertFalse(reaches(laptop, PRINTER, 22), "its own address in a network that it only relays to");
+            filter.apply(new PacketFilter.Config(
+                    List.of(), List.of(db.v4), List.of(), db.subnets, Set.of(), Set.of(51_819), List.of(), null));
+            assertFalse(canReach(laptop, PRINTER, 22), "its own address in a network that it only relays to");
 
-            filter.keep(new PacketFilter.Scope(
+            filter.apply(new PacketFilter.Config(
                     List.of(),
                     List.of(db.v4, db.v6),
                     List.of(),
@@ -139,69 +140,71 @@ class PacketFilterTest {
                     List.of(),
                     List.of(web.v4.toPrefix(), web.v6.toPrefix())));
             for (Address address : List.of(db.v4, db.v6)) {
-                assertEquals(0, web.lostOf(1, address), "its hub watches the way");
-                assertEquals(1, laptop.lostOf(1, address), "another tenant gets no echo");
+                assertEquals(0, web.countLostPings(1, address), "its hub watches the way");
+                assertEquals(1, laptop.countLostPings(1, address), "another tenant gets no echo");
             }
 
-            filter.keep(null);
-            assertTrue(reaches(laptop, db.v4, 22), "no policy: all is open");
+            filter.apply(null);
+            assertTrue(canReach(laptop, db.v4, 22), "no policy: all is open");
             firewall.release();
         }
     }
 
-    /** nft takes whatever random rules make, and each is looked up by its port. */
+    /** Checks that nft loads the tables generated from up to 1,000 random rules. */
     @Test
-    void nftTakesAThousandRules() {
-        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
+    void nftAcceptsThousandRandomRules() {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
         Random random = new Random(31);
-        String[] forms = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
-        try (Lab lab = Lab.open()) {
-            Lab.Node node = lab.add("a");
+        String[] portFormats = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node node = testbed.add("a");
             for (int count : new int[] {1, 10, 1_000}) {
                 FilterRule[] rules = new FilterRule[count];
                 for (int i = 0; i < count; i++) {
                     Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
-                    PortRange ports =
-                            PortRange.parse(forms[random.nextInt(forms.length)].formatted(1 + random.nextInt(59_000)));
+                    PortRange ports = PortRange.parse(
+                            portFormats[random.nextInt(portFormats.length)].formatted(1 + random.nextInt(59_000)));
                     rules[i] = new FilterRule(
                             List.of(from, node.v6.toPrefix()),
                             random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,
                             random.nextInt(9) == 0 ? null : List.of(ports));
                 }
-                Firewall firewall = firewall(node);
-                assertEquals("", filter(node, firewall).keep(scope(node, rules)));
+                NftablesFirewall firewall = firewall(node);
+                assertEquals("", filter(node, firewall).apply(config(node, rules)));
                 firewall.release();
             }
         }
     }
 
-    /** The problem of a table is reported for as long as it lasts, whatever happens to the other table. */
+    /** A table's error is reported for as long as it persists, independently of other tables. */
     @Test
-    void eachTableHasItsOwnProblem() {
-        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
-        String good = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";
-        try (Lab lab = Lab.open()) {
-            Firewall firewall = firewall(lab.add("a"));
-            String problem = firewall.keep("refused", "no such words drop\n");
-            assertTrue(problem.startsWith("nft does not take the fabric's rules: "), problem);
-            assertEquals("", firewall.keep("taken", good));
-            assertEquals(problem, firewall.keep("refused", "no such words drop\n"));
-            assertEquals("", firewall.keep("taken", good));
+    void tracksErrorsPerTable() {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
+        String validRules = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            NftablesFirewall firewall = firewall(testbed.add("a"));
+            String error = firewall.apply("refused", "no such words drop\n");
+            assertTrue(error.startsWith("nft does not take the fabric's rules: "), error);
+            assertEquals("", firewall.apply("taken", validRules));
+            assertEquals(error, firewall.apply("refused", "no such words drop\n"));
+            assertEquals("", firewall.apply("taken", validRules));
             firewall.release();
         }
     }
 
-    /** The next agent finds the rules of the last one in force, and takes them away if there is no policy any more. */
+    /**
+     * The rules stay active after the agent stops, and a restarted agent removes them if there is no longer a policy.
+     */
     @Test
-    void rulesOutliveTheAgent() {
-        assertTrue(Firewall.isInstalled(), "'nft' is not installed");
-        try (Lab lab = Lab.open()) {
-            Lab.Node node = lab.add("a");
-            Firewall first = firewall(node);
-            filter(node, first).keep(scope(node));
+    void rulesSurviveAgentRestart() {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node node = testbed.add("a");
+            NftablesFirewall first = firewall(node);
+            filter(node, first).apply(config(node));
             first.release();
             assertTrue(node.run("nft", "list", "ruleset").contains("hook prerouting"));
-            filter(node, firewall(node)).keep(null);
+            filter(node, firewall(node)).apply(null);
             assertEquals("", node.run("nft", "list", "ruleset"));
         }
     }

@@ -18,14 +18,14 @@ class PrivateKeyTest {
     private static final byte[] BYTES = Base64.getDecoder().decode("iEmNBTIndwDBC2Lk36UbLiOIppz7Rf2wBPkjdKZ+Q10=");
 
     @Test
-    void thePublicKeyIsTheOneThatTheToolComputes() {
+    void derivesSamePublicKeyAsWgTool() {
         assertEquals(
                 "uF+amUP5ij8J1n2GtC4JmVIlisBpJRW4+OlH0GXN3Gc=",
                 PrivateKey.of(BYTES).publicKey().toString());
     }
 
     @Test
-    void aGeneratedKeyIsClamped() {
+    void generatedKeyIsClamped() {
         for (int i = 0; i < 50; i++) {
             byte[] bytes = PrivateKey.generate(new SecureRandom()).secretBytes();
             assertEquals(0, bytes[0] & 7);
@@ -34,27 +34,28 @@ class PrivateKeyTest {
     }
 
     @Test
-    void itSaysNothingOfItsContent() {
+    void doesNotExposeKeyMaterial() {
         PrivateKey key = PrivateKey.of(BYTES);
         assertEquals("PrivateKey(…)", key.toString());
-        assertEquals("PlaneKey[privateKey=PrivateKey(…), listenPort=1, atOnce=false]", new PlaneKey(key, 1).toString());
+        assertEquals(
+                "PlaneKey[privateKey=PrivateKey(…), listenPort=1, atOnce=false]", new InterfaceKey(key, 1).toString());
         assertFalse(Serializable.class.isAssignableFrom(PrivateKey.class));
     }
 
     @Test
-    void equalBytesAreEqualKeysAndTheTextFormsAgree() {
+    void equalityAndHexEncodingFollowKeyBytes() {
         PrivateKey key = PrivateKey.of(BYTES);
         assertEquals(key, PrivateKey.of(key.secretBytes()));
         assertEquals(key.hashCode(), PrivateKey.of(key.secretBytes()).hashCode());
         assertNotEquals(key, PrivateKey.generate(new SecureRandom()));
-        assertTrue(key.isOf(key.secretBytes()));
-        assertFalse(key.isOf(PrivateKey.generate(new SecureRandom()).secretBytes()));
+        assertTrue(key.matches(key.secretBytes()));
+        assertFalse(key.matches(PrivateKey.generate(new SecureRandom()).secretBytes()));
         assertArrayEquals(
                 key.secretBytes(), HexFormat.of().parseHex(new String(key.secretHex(), StandardCharsets.US_ASCII)));
     }
 
     @Test
-    void aWipedKeyCannotBeUsed() {
+    void wipedKeyCannotBeUsed() {
         PrivateKey key = PrivateKey.of(BYTES);
         var publicKey = key.publicKey();
         key.wipe();

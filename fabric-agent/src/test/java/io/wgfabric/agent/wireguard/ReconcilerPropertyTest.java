@@ -22,244 +22,259 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random networks that change at random, with sessions and interfaces that come and go. Each step is checked, so a
- * failure names the shortest run of its seed.
+ * Checks the reconciler's invariants on randomly changing networks, sessions and interfaces. Every step is checked, so
+ * a failure reports the shortest failing run for its seed.
  */
 class ReconcilerPropertyTest {
     private static final int SEEDS = 150;
     private static final int STEPS = 12;
     private static final int NODES = 6;
 
-    /** The most lives of an agent that a test allows: far more than any plan has changes. */
-    private static final int MAX_LIVES = 200;
+    /** The maximum number of simulated agent restarts, far more than the changes in any plan. */
+    private static final int MAX_RESTARTS = 200;
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    private static final List<PlaneKey> KEYS = keys();
+    private static final List<InterfaceKey> KEYS = keys();
 
-    private static List<PlaneKey> keys() {
-        List<PlaneKey> keys = new ArrayList<>();
+    private static List<InterfaceKey> keys() {
+        List<InterfaceKey> keys = new ArrayList<>();
         for (int i = 0; i < 6 * (NODES + 1); i++) {
             byte[] bytes = new byte[PrivateKey.BYTES];
             bytes[2] = (byte) i;
-            keys.add(new PlaneKey(PrivateKey.of(bytes), 51_000 + i));
+            keys.add(new InterfaceKey(PrivateKey.of(bytes), 51_000 + i));
         }
         return keys;
     }
 
     @Test
-    void aRepeatChangesNothingAndACrashAnywhereEndsInTheSamePlace() {
+    void reconcileIsIdempotentAndCrashSafe() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            World world = new World(seed);
+            RandomScenario scenario = new RandomScenario(seed);
             for (int step = 0; step < STEPS; step++) {
-                world.change();
-                String where = "seed " + seed + ", step " + step;
-                check(world, where);
+                scenario.mutate();
+                String context = "seed " + seed + ", step " + step;
+                check(scenario, context);
             }
         }
     }
 
-    private static void check(World world, String where) {
-        DesiredNetwork desired = world.desired();
-        ActualNetwork before = world.tunnel.read();
-        Plan plan = Reconciler.reconcile(desired, before, world.now);
-        assertNothingUnchangedIsRemoved(desired, before, plan, where);
-        world.tunnel.apply(plan.changes());
-        ActualNetwork end = world.tunnel.read();
-        Plan repeat = Reconciler.reconcile(desired, end, world.now);
-        assertEquals(List.of(), repeat.changes(), where);
-        assertSessionsSurvive(world, before, end, where);
-        assertOneChangeALifeEndsThere(world, before, end, where);
-        for (int done = 0; done < plan.changes().size(); done++) {
-            SimulatedTunnel crashed = SimulatedTunnel.of(before);
-            crashed.apply(plan.changes().subList(0, done));
-            assertCarried(world, before, crashed.read(), where + ", after " + done);
-            Plan rest = Reconciler.reconcile(desired, crashed.read(), world.now);
-            crashed.apply(rest.changes());
-            assertEquals(end, crashed.read(), where + ", crash after " + done + " of " + plan.changes());
-            assertATornChangeIsMended(world, SimulatedTunnel.of(before), plan.changes(), done, end, where);
+    private static void check(RandomScenario scenario, String context) {
+        DesiredNetwork desired = scenario.desired();
+        ActualNetwork before = scenario.backend.read();
+        ReconcilePlan plan = Reconciler.reconcile(desired, before, scenario.now);
+        assertNothingUnchangedIsRemoved(desired, before, plan, context);
+        scenario.backend.apply(plan.changes());
+        ActualNetwork after = scenario.backend.read();
+        ReconcilePlan secondPlan = Reconciler.reconcile(desired, after, scenario.now);
+        assertEquals(List.of(), secondPlan.changes(), context);
+        assertSessionsSurvive(scenario, before, after, context);
+        assertConvergesWithOneChangePerRestart(scenario, before, after, context);
+        for (int applied = 0; applied < plan.changes().size(); applied++) {
+            FakeWireGuardBackend crashed = FakeWireGuardBackend.of(before);
+            crashed.apply(plan.changes().subList(0, applied));
+            assertConnectivityPreserved(scenario, before, crashed.read(), context + ", after " + applied);
+            ReconcilePlan recoveryPlan = Reconciler.reconcile(desired, crashed.read(), scenario.now);
+            crashed.apply(recoveryPlan.changes());
+            assertEquals(after, crashed.read(), context + ", crash after " + applied + " of " + plan.changes());
+            assertRecoversFromTornChange(
+                    scenario, FakeWireGuardBackend.of(before), plan.changes(), applied, after, context);
         }
-        assertCarried(world, before, end, where);
-        if (repeat.settled()) {
-            assertIsAsDesired(desired, end, world.now, where);
+        assertConnectivityPreserved(scenario, before, after, context);
+        if (secondPlan.isConverged()) {
+            assertMatchesDesired(desired, after, scenario.now, context);
         }
     }
 
-    /** Each life of the agent gets one change done: no two of them undo each other, and there is an end. */
-    private static void assertOneChangeALifeEndsThere(
-            World world, ActualNetwork before, ActualNetwork end, String where) {
-        SimulatedTunnel tunnel = SimulatedTunnel.of(before);
-        for (int life = 0; life < MAX_LIVES; life++) {
-            List<Change> changes = Reconciler.reconcile(world.desired(), tunnel.read(), world.now)
+    /** Asserts that the agent converges even if it restarts after every change, so no two changes undo each other. */
+    private static void assertConvergesWithOneChangePerRestart(
+            RandomScenario scenario, ActualNetwork before, ActualNetwork after, String context) {
+        FakeWireGuardBackend backend = FakeWireGuardBackend.of(before);
+        for (int restart = 0; restart < MAX_RESTARTS; restart++) {
+            List<NetworkChange> changes = Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
                     .changes();
             if (changes.isEmpty()) {
-                assertEquals(end, tunnel.read(), where + ", one change a life");
+                assertEquals(after, backend.read(), context + ", one change a life");
                 return;
             }
-            tunnel.apply(changes.subList(0, 1));
-            assertCarried(world, before, tunnel.read(), where + ", life " + life);
+            backend.apply(changes.subList(0, 1));
+            assertConnectivityPreserved(scenario, before, backend.read(), context + ", life " + restart);
         }
-        throw new AssertionError(where + ": no end after " + MAX_LIVES + " changes");
+        throw new AssertionError(context + ": no end after " + MAX_RESTARTS + " changes");
     }
 
     /**
-     * Checks that the next plan mends a system that did the first lines of a change only: the key without the prefixes,
-     * or the first of the peers.
+     * Asserts that the next plan repairs a partially applied change, such as a peer without its allowed IPs or a key
+     * with only some of its peers.
      */
-    private static void assertATornChangeIsMended(
-            World world, SimulatedTunnel tunnel, List<Change> changes, int at, ActualNetwork end, String where) {
-        Change torn = changes.get(at);
-        Change half = torn;
-        if (torn instanceof Change.AddPeer add) {
-            half = new Change.AddPeer(add.plane(), new PeerConfig(add.peer().key(), Set.of(), null, 0));
-        } else if (torn instanceof Change.ReplaceAllowedIps replace) {
-            half = new Change.ReplaceAllowedIps(replace.plane(), replace.key(), Set.of());
-        } else if (torn instanceof Change.SetPrivateKey set) {
-            List<PeerConfig> first = set.peers().subList(0, set.peers().size() / 2);
-            half = new Change.SetPrivateKey(set.plane(), set.key(), set.listenPort(), first);
+    private static void assertRecoversFromTornChange(
+            RandomScenario scenario,
+            FakeWireGuardBackend backend,
+            List<NetworkChange> changes,
+            int index,
+            ActualNetwork after,
+            String context) {
+        NetworkChange torn = changes.get(index);
+        NetworkChange partial = torn;
+        if (torn instanceof NetworkChange.AddPeer add) {
+            partial = new NetworkChange.AddPeer(
+                    add.slot(), new PeerConfig(add.peer().key(), Set.of(), null, 0));
+        } else if (torn instanceof NetworkChange.ReplaceAllowedIps replace) {
+            partial = new NetworkChange.ReplaceAllowedIps(replace.slot(), replace.key(), Set.of());
+        } else if (torn instanceof NetworkChange.SetPrivateKey set) {
+            List<PeerConfig> firstHalf = set.peers().subList(0, set.peers().size() / 2);
+            partial = new NetworkChange.SetPrivateKey(set.slot(), set.key(), set.listenPort(), firstHalf);
         }
-        tunnel.apply(changes.subList(0, at));
-        tunnel.apply(List.of(half));
-        tunnel.apply(
-                Reconciler.reconcile(world.desired(), tunnel.read(), world.now).changes());
-        assertEquals(end, tunnel.read(), where + ", torn " + torn);
+        backend.apply(changes.subList(0, index));
+        backend.apply(List.of(partial));
+        backend.apply(Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
+                .changes());
+        assertEquals(after, backend.read(), context + ", torn " + torn);
     }
 
     private static void assertNothingUnchangedIsRemoved(
-            DesiredNetwork desired, ActualNetwork before, Plan plan, String where) {
-        for (Change change : plan.changes()) {
-            if (change instanceof Change.RemovePeer remove) {
-                boolean wanted = desired.peers().stream()
-                        .anyMatch(peer -> Objects.equals(remove.key(), peer.key(remove.plane()))
-                                && peer.preshared(remove.plane()) != null);
-                assertFalse(wanted, where);
-            } else if (change instanceof Change.SetPrivateKey set) {
-                assertNotEquals(set.key().publicKey(), before.plane(set.plane()).publicKey(), where);
+            DesiredNetwork desired, ActualNetwork before, ReconcilePlan plan, String context) {
+        for (NetworkChange change : plan.changes()) {
+            if (change instanceof NetworkChange.RemovePeer remove) {
+                boolean stillDesired = desired.peers().stream()
+                        .anyMatch(peer -> Objects.equals(remove.key(), peer.key(remove.slot()))
+                                && peer.psk(remove.slot()) != null);
+                assertFalse(stillDesired, context);
+            } else if (change instanceof NetworkChange.SetPrivateKey set) {
+                assertNotEquals(set.key().publicKey(), before.slot(set.slot()).publicKey(), context);
             }
         }
     }
 
-    /** A live session of an unchanged peer under an unchanged own key keeps its handshake and its endpoint. */
-    private static void assertSessionsSurvive(World world, ActualNetwork before, ActualNetwork end, String where) {
-        DesiredNetwork desired = world.desired();
-        for (int plane = 0; plane < 2; plane++) {
-            PlaneKey own = desired.plane(plane);
-            if (own == null
+    /** Asserts that a live session keeps its handshake time and endpoint if neither end's key changes. */
+    private static void assertSessionsSurvive(
+            RandomScenario scenario, ActualNetwork before, ActualNetwork after, String context) {
+        DesiredNetwork desired = scenario.desired();
+        for (int slot = 0; slot < 2; slot++) {
+            InterfaceKey ownKey = desired.slot(slot);
+            if (ownKey == null
                     || !Objects.equals(
-                            own.privateKey().publicKey(), before.plane(plane).publicKey())) {
+                            ownKey.privateKey().publicKey(), before.slot(slot).publicKey())) {
                 continue;
             }
             for (DesiredPeer peer : desired.peers()) {
-                PublicKey key = peer.key(plane);
-                ActualPeer old =
-                        key == null ? null : before.plane(plane).peers().get(key);
-                ActualPeer now = key == null ? null : end.plane(plane).peers().get(key);
-                if (old != null && now != null) {
-                    assertEquals(old.lastHandshake(), now.lastHandshake(), where);
+                PublicKey key = peer.key(slot);
+                ActualPeer old = key == null ? null : before.slot(slot).peers().get(key);
+                ActualPeer current =
+                        key == null ? null : after.slot(slot).peers().get(key);
+                if (old != null && current != null) {
+                    assertEquals(old.lastHandshake(), current.lastHandshake(), context);
                 }
-                if (old != null && now != null && old.isLive(world.now)) {
-                    assertEquals(old.endpoint(), now.endpoint(), where);
+                if (old != null && current != null && old.isLive(scenario.now)) {
+                    assertEquals(old.endpoint(), current.endpoint(), context);
                 }
             }
         }
     }
 
     /**
-     * A pair that had a live session where it was has one at every step, unless the new state itself takes it away: by
-     * another key on the plane where the pair shall stay, or a pre-shared key that it lacks and nobody knows.
+     * Asserts that a peer with a live session keeps one at every step. The exceptions are a key change on the interface
+     * where the peer stays, and a missing PSK that is not known.
      */
-    private static void assertCarried(World world, ActualNetwork before, ActualNetwork during, String where) {
-        DesiredNetwork desired = world.desired();
+    private static void assertConnectivityPreserved(
+            RandomScenario scenario, ActualNetwork before, ActualNetwork during, String context) {
+        DesiredNetwork desired = scenario.desired();
         for (DesiredPeer peer : desired.peers()) {
             for (Prefix prefix : peer.allowedIps()) {
-                int plane = carrier(before, prefix);
-                PlaneKey own = desired.plane(plane);
-                boolean stays = peer.plane() == plane;
-                boolean rekeyed = own == null
+                int slot = activeSlot(before, prefix);
+                InterfaceKey ownKey = desired.slot(slot);
+                boolean stays = peer.slot() == slot;
+                boolean rekeyed = ownKey == null
                         || !Objects.equals(
-                                own.privateKey().publicKey(),
-                                before.plane(plane).publicKey());
-                boolean bare = peer.preshared(plane) == null && !hasPresharedKey(before, plane, peer);
-                if (isLive(before, plane, peer, prefix, world.now) && !(stays && rekeyed) && !bare) {
-                    assertTrue(isLive(during, carrier(during, prefix), peer, prefix, world.now), where + ", " + prefix);
+                                ownKey.privateKey().publicKey(),
+                                before.slot(slot).publicKey());
+                boolean pskMissing = peer.psk(slot) == null && !hasPresharedKey(before, slot, peer);
+                if (isLive(before, slot, peer, prefix, scenario.now) && !(stays && rekeyed) && !pskMissing) {
+                    assertTrue(
+                            isLive(during, activeSlot(during, prefix), peer, prefix, scenario.now),
+                            context + ", " + prefix);
                 }
             }
         }
     }
 
-    private static boolean hasPresharedKey(ActualNetwork network, int plane, DesiredPeer peer) {
-        PublicKey key = peer.key(plane);
-        ActualPeer entry = key == null ? null : network.plane(plane).peers().get(key);
+    private static boolean hasPresharedKey(ActualNetwork network, int slot, DesiredPeer peer) {
+        PublicKey key = peer.key(slot);
+        ActualPeer entry = key == null ? null : network.slot(slot).peers().get(key);
         return entry != null && !entry.presharedKey().isNone();
     }
 
-    private static int carrier(ActualNetwork network, Prefix prefix) {
+    private static int activeSlot(ActualNetwork network, Prefix prefix) {
         return network.spare().routes().containsKey(prefix) ? ActualNetwork.SPARE : ActualNetwork.MAIN;
     }
 
-    private static boolean isLive(ActualNetwork network, int plane, DesiredPeer peer, Prefix prefix, Instant now) {
-        PublicKey key = peer.key(plane);
-        ActualPeer entry = key == null ? null : network.plane(plane).peers().get(key);
+    private static boolean isLive(ActualNetwork network, int slot, DesiredPeer peer, Prefix prefix, Instant now) {
+        PublicKey key = peer.key(slot);
+        ActualPeer entry = key == null ? null : network.slot(slot).peers().get(key);
         return entry != null && entry.isLive(now) && entry.allowedIps().contains(prefix);
     }
 
-    private static void assertIsAsDesired(DesiredNetwork desired, ActualNetwork end, Instant now, String where) {
-        for (int plane = 0; plane < 2; plane++) {
-            PlaneKey own = desired.plane(plane);
-            ActualPlane actual = end.plane(plane);
-            if (own == null && actual.exists()) {
-                assertLingers(desired, actual, now, where);
+    private static void assertMatchesDesired(DesiredNetwork desired, ActualNetwork after, Instant now, String context) {
+        for (int slot = 0; slot < 2; slot++) {
+            InterfaceKey ownKey = desired.slot(slot);
+            ActualInterface actual = after.slot(slot);
+            if (ownKey == null && actual.exists()) {
+                assertSpareIsDraining(desired, actual, now, context);
                 continue;
             }
-            assertEquals(own != null, actual.exists(), where);
-            Map<PublicKey, Set<Prefix>> wanted = new TreeMap<>();
-            if (own != null) {
-                assertEquals(own.privateKey().publicKey(), actual.publicKey(), where);
-                assertEquals(own.listenPort(), actual.listenPort(), where);
-                assertEquals(Set.copyOf(desired.addresses()), actual.addresses(), where);
+            assertEquals(ownKey != null, actual.exists(), context);
+            Map<PublicKey, Set<Prefix>> expectedPeers = new TreeMap<>();
+            if (ownKey != null) {
+                assertEquals(ownKey.privateKey().publicKey(), actual.publicKey(), context);
+                assertEquals(ownKey.listenPort(), actual.listenPort(), context);
+                assertEquals(Set.copyOf(desired.addresses()), actual.addresses(), context);
             }
             for (DesiredPeer peer : desired.peers()) {
-                PublicKey key = peer.key(plane);
-                PresharedKey preshared = peer.preshared(plane);
-                if (own != null && key != null && (preshared != null || hasPresharedKey(end, plane, peer))) {
-                    wanted.put(key, peer.allowedIps());
+                PublicKey key = peer.key(slot);
+                PresharedKey psk = peer.psk(slot);
+                if (ownKey != null && key != null && (psk != null || hasPresharedKey(after, slot, peer))) {
+                    expectedPeers.put(key, peer.allowedIps());
                 }
                 ActualPeer entry = key == null ? null : actual.peers().get(key);
-                if (entry != null && preshared != null) {
-                    assertEquals(preshared, entry.presharedKey(), where);
+                if (entry != null && psk != null) {
+                    assertEquals(psk, entry.presharedKey(), context);
                 }
             }
-            Map<PublicKey, Set<Prefix>> have = new TreeMap<>();
-            actual.peers().forEach((key, peer) -> have.put(key, peer.allowedIps()));
-            assertEquals(wanted, have, where);
+            Map<PublicKey, Set<Prefix>> actualPeers = new TreeMap<>();
+            actual.peers().forEach((key, peer) -> actualPeers.put(key, peer.allowedIps()));
+            assertEquals(expectedPeers, actualPeers, context);
         }
         for (DesiredPeer peer : desired.peers()) {
-            peer.allowedIps().forEach(prefix -> assertEquals(peer.plane(), carrier(end, prefix), where));
+            peer.allowedIps().forEach(prefix -> assertEquals(peer.slot(), activeSlot(after, prefix), context));
         }
     }
 
-    /** A plane that is given up stays for members alone, and no longer than one of them may use it. */
-    private static void assertLingers(DesiredNetwork desired, ActualPlane plane, Instant now, String where) {
-        assertTrue(plane.peers().values().stream().anyMatch(entry -> entry.isLive(now)), where);
-        Set<Prefix> known = new TreeSet<>();
-        desired.peers().forEach(peer -> known.addAll(peer.allowedIps()));
-        for (ActualPeer entry : plane.peers().values()) {
-            assertTrue(entry.allowedIps().stream().anyMatch(known::contains), where);
-            assertEquals(0, entry.keepaliveSeconds(), where);
+    /**
+     * Asserts that a retired spare interface has only cluster members as peers and exists only while one has a live
+     * session.
+     */
+    private static void assertSpareIsDraining(
+            DesiredNetwork desired, ActualInterface slot, Instant now, String context) {
+        assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);
+        Set<Prefix> memberPrefixes = new TreeSet<>();
+        desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
+        for (ActualPeer entry : slot.peers().values()) {
+            assertTrue(entry.allowedIps().stream().anyMatch(memberPrefixes::contains), context);
+            assertEquals(0, entry.keepaliveSeconds(), context);
         }
     }
 
-    /** The state that changes from step to step, all from one seed. */
-    private static final class World {
+    /** Desired and actual network state that changes randomly from step to step, driven by one seed. */
+    private static final class RandomScenario {
         private final Random random;
-        final SimulatedTunnel tunnel = new SimulatedTunnel();
+        final FakeWireGuardBackend backend = new FakeWireGuardBackend();
         Instant now = START;
-        private PlaneKey main = KEYS.get(0);
-        private @Nullable PlaneKey spare;
+        private InterfaceKey main = KEYS.get(0);
+        private @Nullable InterfaceKey spare;
         private int mtu = DesiredNetwork.DEFAULT_MTU;
         private int address = 1;
         private final Map<String, DesiredPeer> peers = new TreeMap<>();
 
-        World(int seed) {
+        RandomScenario(int seed) {
             this.random = new Random(seed);
         }
 
@@ -273,21 +288,21 @@ class ReconcilerPropertyTest {
                     List.copyOf(peers.values()));
         }
 
-        void change() {
+        void mutate() {
             for (int i = random.nextInt(6); i >= 0; i--) {
-                changeOne(random.nextInt(12));
+                mutateOnce(random.nextInt(12));
             }
             now = now.plusSeconds(random.nextInt(100));
         }
 
-        private void changeOne(int what) {
-            switch (what) {
+        private void mutateOnce(int choice) {
+            switch (choice) {
                 case 0, 1, 2, 3 -> putPeer(1 + random.nextInt(NODES));
                 case 4 -> peers.remove("n" + (1 + random.nextInt(NODES)));
                 case 5 -> main = KEYS.get(random.nextInt(3));
                 case 6 -> changeSpare();
-                case 7, 8, 9 -> handshakes();
-                case 10 -> disturb();
+                case 7, 8, 9 -> completeHandshakes();
+                case 10 -> injectExternalChange();
                 default -> address = 1 + random.nextInt(2);
             }
         }
@@ -308,22 +323,22 @@ class ReconcilerPropertyTest {
                             hasSpare ? spareKey : null,
                             hasSpare ? random.nextInt(2) : 0,
                             number % 2 == 0,
-                            endpoint(number),
-                            endpoint(number),
+                            randomEndpoint(number),
+                            randomEndpoint(number),
                             random.nextInt(2) * 25,
-                            preshared(),
-                            preshared()));
+                            randomPsk(),
+                            randomPsk()));
         }
 
-        /** Returns no pre-shared key, null for one that is not known yet, or one of two. */
-        private @Nullable PresharedKey preshared() {
-            int which = random.nextInt(8);
+        /** Returns at random no PSK, one of two PSKs, or null for a PSK that is not yet known. */
+        private @Nullable PresharedKey randomPsk() {
+            int choice = random.nextInt(8);
             byte[] bytes = new byte[PresharedKey.BYTES];
-            bytes[0] = (byte) Math.max(0, which - 5);
-            return which == 0 ? null : PresharedKey.of(bytes);
+            bytes[0] = (byte) Math.max(0, choice - 5);
+            return choice == 0 ? null : PresharedKey.of(bytes);
         }
 
-        private @Nullable Endpoint endpoint(int number) {
+        private @Nullable Endpoint randomEndpoint(int number) {
             return random.nextInt(4) == 0
                     ? null
                     : Endpoint.parse("192.0.2." + number + ":" + (4000 + random.nextInt(2)));
@@ -342,38 +357,39 @@ class ReconcilerPropertyTest {
                         peer.mainEndpoint(),
                         null,
                         peer.keepaliveSeconds(),
-                        peer.mainPreshared(),
+                        peer.mainPsk(),
                         PresharedKey.NONE));
             } else {
                 spare = KEYS.get(3 + random.nextInt(3));
             }
         }
 
-        private void handshakes() {
-            for (int plane = 0; plane < 2; plane++) {
-                for (PublicKey key : tunnel.read().plane(plane).peers().keySet()) {
+        private void completeHandshakes() {
+            for (int slot = 0; slot < 2; slot++) {
+                for (PublicKey key : backend.read().slot(slot).peers().keySet()) {
                     if (random.nextInt(3) > 0) {
-                        tunnel.handshake(plane, key, now.minusSeconds(random.nextInt(200)));
+                        backend.handshake(slot, key, now.minusSeconds(random.nextInt(200)));
                     }
                 }
             }
         }
 
-        /** Changes the system as others, or a crash, may do. */
-        private void disturb() {
-            int plane = random.nextInt(2);
-            if (!tunnel.read().plane(plane).exists()) {
+        /** Changes the actual state as another program or a crash might. */
+        private void injectExternalChange() {
+            int slot = random.nextInt(2);
+            if (!backend.read().slot(slot).exists()) {
                 return;
             }
-            PublicKey stranger = KEYS.get(6 * NODES + 5).privateKey().publicKey();
+            PublicKey unknownPeer = KEYS.get(6 * NODES + 5).privateKey().publicKey();
             switch (random.nextInt(4)) {
-                case 0 -> tunnel.apply(List.of(new Change.DeleteInterface(plane)));
-                case 1 -> tunnel.apply(List.of(new Change.SetMtu(plane, 1300)));
-                case 2 -> tunnel.apply(List.of(new Change.PutRoute(plane, Prefix.parse("100.64.9.9/32"), null)));
+                case 0 -> backend.apply(List.of(new NetworkChange.DeleteInterface(slot)));
+                case 1 -> backend.apply(List.of(new NetworkChange.SetMtu(slot, 1300)));
+                case 2 -> backend.apply(List.of(new NetworkChange.PutRoute(slot, Prefix.parse("100.64.9.9/32"), null)));
                 default -> {
-                    if (!tunnel.read().plane(plane).peers().containsKey(stranger)) {
-                        Set<Prefix> taken = Set.of(Prefix.parse("100.64.1.1/32"));
-                        tunnel.apply(List.of(new Change.AddPeer(plane, new PeerConfig(stranger, taken, null, 0))));
+                    if (!backend.read().slot(slot).peers().containsKey(unknownPeer)) {
+                        Set<Prefix> stolenPrefixes = Set.of(Prefix.parse("100.64.1.1/32"));
+                        backend.apply(List.of(
+                                new NetworkChange.AddPeer(slot, new PeerConfig(unknownPeer, stolenPrefixes, null, 0))));
                     }
                 }
             }

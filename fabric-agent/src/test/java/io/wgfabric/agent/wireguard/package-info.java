@@ -1,4 +1,4 @@
-/** Tests of the data plane: against a simulated tunnel, and with real interfaces in network namespaces. */
+/** Tests for the WireGuard data plane, using a fake backend or real interfaces in network namespaces. */
 @NullMarked
 package io.wgfabric.agent.wireguard;
 

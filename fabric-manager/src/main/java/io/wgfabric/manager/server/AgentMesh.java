@@ -2,8 +2,8 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.TunnelException;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Endpoint;
 import io.wgfabric.api.NodeId;
 import java.io.IOException;
@@ -17,8 +17,8 @@ public final class AgentMesh implements Mesh {
     @Override
     public void check(Settings settings) throws IOException {
         try {
-            Tunnels.open(settings.interfaceName(), Set.of());
-        } catch (TunnelException e) {
+            WireGuardBackends.open(settings.interfaceName(), Set.of());
+        } catch (NetworkConfigException e) {
             throw new IOException(e.getMessage() + "; a manager without a tunnel is started with --no-tunnel", e);
         }
     }

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.api.Node;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.DeviceAdmission;
@@ -312,7 +312,7 @@ public final class FabricServer implements AutoCloseable {
     private void takeDown() {
         try {
             LeaveClient.tearDown(node);
-        } catch (IOException | TunnelException e) {
+        } catch (IOException | NetworkConfigException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
         }
     }

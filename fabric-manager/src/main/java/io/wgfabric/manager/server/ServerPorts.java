@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.wireguard.TunnelException;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -17,7 +17,7 @@ public final class ServerPorts {
         if (settings.tunnel()) {
             try {
                 io.wgfabric.agent.UdpPorts.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
-            } catch (TunnelException e) {
+            } catch (NetworkConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }

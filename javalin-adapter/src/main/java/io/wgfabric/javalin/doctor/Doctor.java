@@ -5,7 +5,7 @@ import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.LocalStatus;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.GatewaySettings;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
@@ -101,9 +101,9 @@ public final class Doctor {
     private void host(Place place) {
         add(HostChecks.rights(HostProbe.rights(), place.tunnel()));
         if (place.tunnel()) {
-            Tunnels.Means means = Tunnels.means(Settings.DEFAULT_INTERFACE);
+            WireGuardBackends.HostCapabilities means = WireGuardBackends.detectCapabilities(Settings.DEFAULT_INTERFACE);
             found.addAll(HostChecks.programs(means));
-            if (!means.kernel()) {
+            if (!means.hasKernelSupport()) {
                 add(HostChecks.watchers(HostProbe.watchers(HostChecks.WATCHERS)));
             }
         }
@@ -238,7 +238,7 @@ public final class Doctor {
                     && netmap.member(identity.node())
                             .filter(Netmap.Member::isGateway)
                             .isPresent()) {
-                String name = Tunnels.deviceInterface(String.valueOf(identity.interfaceName()));
+                String name = WireGuardBackends.deviceInterface(String.valueOf(identity.interfaceName()));
                 add(NodeChecks.wire(
                         new Wire(
                                 name, HostProbe.hasInterface(name), shared.port(), HostProbe.isUdpTaken(shared.port())),

@@ -4,7 +4,7 @@ import static io.wgfabric.javalin.doctor.Finding.failed;
 import static io.wgfabric.javalin.doctor.Finding.ok;
 import static io.wgfabric.javalin.doctor.Finding.warning;
 
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
@@ -55,15 +55,15 @@ final class HostChecks {
                         "root", "this is user " + have.user() + ", not root", "repeat it as root, and run the node so");
     }
 
-    static List<Finding> programs(Tunnels.Means means) {
+    static List<Finding> programs(WireGuardBackends.HostCapabilities means) {
         List<Finding> found = new ArrayList<>();
         found.add(
-                means.ip()
+                means.hasIp()
                         ? ok("ip", "installed")
                         : failed("ip", "the program ip is not installed", "install the package iproute2"));
-        if (means.wg()) {
+        if (means.hasWg()) {
             found.add(ok("wg", "installed"));
-        } else if (means.kernel()) {
+        } else if (means.hasKernelSupport()) {
             found.add(failed("wg", "the program wg is not installed", "install the package wireguard-tools"));
         } else {
             found.add(warning(
@@ -75,26 +75,26 @@ final class HostChecks {
         return found;
     }
 
-    private static List<Finding> wireGuard(Tunnels.Means means) {
-        if (means.kernel()) {
+    private static List<Finding> wireGuard(WireGuardBackends.HostCapabilities means) {
+        if (means.hasKernelSupport()) {
             return List.of(ok("wireguard", "the kernel has it"));
         }
-        Finding program = means.userspace()
+        Finding program = means.hasUserspace()
                 ? userspace(means)
                 : failed(
                         "wireguard",
                         "the kernel has none, and " + means.implementation() + " is not installed",
                         "modprobe wireguard, or install the package wireguard-go");
-        Finding device = means.tun()
+        Finding device = means.hasTun()
                 ? ok("tun", "/dev/net/tun is there")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
         return List.of(program, device);
     }
 
-    private static Finding userspace(Tunnels.Means means) {
+    private static Finding userspace(WireGuardBackends.HostCapabilities means) {
         boolean known = means.version().matches("v0\\.0\\.\\d{8}");
         boolean old = means.version().compareTo(WITH_OFFLOADS) < 0;
-        boolean needsOld = means.ipv6() || means.secondary();
+        boolean needsOld = means.hasIpv6() || means.hasSecondaryAddress();
         if (known && old && !needsOld) {
             return warning(
                     "wireguard",
@@ -102,13 +102,14 @@ final class HostChecks {
                     "on Debian 12 add its backports, 'apt install -t bookworm-backports wireguard-go', and reboot");
         }
         if (known && !old && needsOld) {
-            String fault = means.ipv6()
+            String fault = means.hasIpv6()
                     ? " loses packets to peers on IPv6 while it has others on IPv4"
                     : " answers from this host's first address, also if it was asked at another one";
             return warning(
                     "wireguard",
                     "wireguard-go " + means.version() + fault,
-                    "modprobe wireguard, or install that of Debian 12 itself under the name " + Tunnels.OF_2022);
+                    "modprobe wireguard, or install that of Debian 12 itself under the name "
+                            + WireGuardBackends.WIREGUARD_GO_2022);
         }
         return ok("wireguard", means.implementation() + " does it, since the kernel has none");
     }

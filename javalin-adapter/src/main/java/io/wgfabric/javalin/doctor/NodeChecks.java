@@ -4,7 +4,7 @@ import static io.wgfabric.javalin.doctor.Finding.failed;
 import static io.wgfabric.javalin.doctor.Finding.ok;
 import static io.wgfabric.javalin.doctor.Finding.warning;
 
-import io.wgfabric.agent.wireguard.Obstacles;
+import io.wgfabric.agent.wireguard.FirewallConflicts;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -155,10 +155,10 @@ final class NodeChecks {
      * Reports a firewall's obstacle. A machine that lets in little may be its administrator's wish, so that is a
      * warning. A machine that does not forward although others rely on it is a failure.
      */
-    static Finding firewall(Obstacles.Obstacle obstacle) {
-        return obstacle.way() == Obstacles.Way.IN
-                ? warning("firewall", obstacle.found(), obstacle.mend())
-                : failed("firewall", obstacle.found(), obstacle.mend());
+    static Finding firewall(FirewallConflicts.Conflict obstacle) {
+        return obstacle.hook() == FirewallConflicts.Hook.INPUT
+                ? warning("firewall", obstacle.summary(), obstacle.fixCommand())
+                : failed("firewall", obstacle.summary(), obstacle.fixCommand());
     }
 
     /** Checks a port that a new node would use. */

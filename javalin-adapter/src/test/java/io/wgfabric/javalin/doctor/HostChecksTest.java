@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.wireguard.Tunnels;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.javalin.doctor.Finding.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,8 +68,8 @@ class HostChecksTest {
 
     @Test
     void programsThatAreMissingAreNamedWithTheirPackages() {
-        List<Finding> nothing = HostChecks.programs(
-                new Tunnels.Means(false, false, false, "wireguard-go", false, "", false, false, false));
+        List<Finding> nothing = HostChecks.programs(new WireGuardBackends.HostCapabilities(
+                false, false, false, "wireguard-go", false, "", false, false, false));
 
         assertTrue(failed(only(nothing, "ip")).endsWith("install the package iproute2"));
         assertTrue(
@@ -80,8 +80,8 @@ class HostChecksTest {
 
     @Test
     void kernelsWireGuardNeedsTheToolAndNoDevice() {
-        List<Finding> kernel = HostChecks.programs(
-                new Tunnels.Means(true, false, true, "wireguard-go", false, "", false, false, false));
+        List<Finding> kernel = HostChecks.programs(new WireGuardBackends.HostCapabilities(
+                true, false, true, "wireguard-go", false, "", false, false, false));
 
         assertTrue(failed(only(kernel, "wg")).endsWith("install the package wireguard-tools"));
         assertTrue(kernel.stream().noneMatch(finding -> finding.check().equals("tun")));
@@ -91,8 +91,8 @@ class HostChecksTest {
     @Test
     void aWireGuardGoWithoutOffloadsIsNamedWithTheLineThatMendsIt() {
         Function<String, Finding> of = version -> only(
-                HostChecks.programs(
-                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false, false)),
+                HostChecks.programs(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, false, false)),
                 "wireguard");
 
         assertEquals(Result.WARNING, of.apply("v0.0.20220316").result());
@@ -104,8 +104,8 @@ class HostChecksTest {
     @Test
     void aHostWithIpv6IsBetterOffWithTheOldWireGuardGo() {
         Function<String, Finding> of = version -> only(
-                HostChecks.programs(
-                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, true, false)),
+                HostChecks.programs(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, true, false)),
                 "wireguard");
 
         assertEquals(Result.OK, of.apply("v0.0.20220316").result());
@@ -115,8 +115,8 @@ class HostChecksTest {
     @Test
     void aHostWithASecondAddressIsBetterOffWithTheOldWireGuardGo() {
         Function<String, Finding> with = version -> only(
-                HostChecks.programs(
-                        new Tunnels.Means(true, true, false, "wireguard-go", true, version, true, false, true)),
+                HostChecks.programs(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, false, true)),
                 "wireguard");
 
         assertTrue(with.apply("v0.0.20230223").toString().contains("answers from this host's first address"));

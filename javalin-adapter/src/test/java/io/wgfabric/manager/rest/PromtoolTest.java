@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.agent.wireguard.Change;
-import io.wgfabric.agent.wireguard.Tunnel;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
 import io.wgfabric.manager.server.TestCluster;
@@ -66,20 +66,20 @@ class PromtoolTest {
     }
 
     /** A tunnel without interfaces, as before the first configuration. */
-    private static final class NoInterfaces implements Tunnel {
+    private static final class NoInterfaces implements WireGuardBackend {
         @Override
         public ActualNetwork read() {
-            return new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         }
 
         @Override
-        public void apply(List<Change> changes) {}
+        public void apply(List<NetworkChange> changes) {}
 
         @Override
         public void tearDown() {}
 
         @Override
-        public String backend() {
+        public String description() {
             return "none";
         }
     }

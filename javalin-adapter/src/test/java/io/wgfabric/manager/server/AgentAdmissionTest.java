@@ -11,10 +11,10 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.agent.wireguard.Change;
-import io.wgfabric.agent.wireguard.Tunnel;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.JoinResponse;
@@ -60,17 +60,17 @@ class AgentAdmissionTest {
     }
 
     /** Counts what an agent asks of its interfaces. Real ones need rights that tests do not have. */
-    private static final class Asked implements Tunnel {
+    private static final class Asked implements WireGuardBackend {
         private final AtomicInteger changes = new AtomicInteger();
         private final AtomicInteger tornDown = new AtomicInteger();
 
         @Override
         public ActualNetwork read() {
-            return new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         }
 
         @Override
-        public void apply(List<Change> asked) {
+        public void apply(List<NetworkChange> asked) {
             changes.addAndGet(asked.size());
         }
 
@@ -80,7 +80,7 @@ class AgentAdmissionTest {
         }
 
         @Override
-        public String backend() {
+        public String description() {
             return "none";
         }
     }

@@ -8,10 +8,10 @@ import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.agent.wireguard.ActualPlane;
-import io.wgfabric.agent.wireguard.Change;
-import io.wgfabric.agent.wireguard.Tunnel;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.Actor;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.ClusterId;
@@ -89,7 +89,7 @@ class TamperTest {
     private Agent agent;
 
     /** Records the plans for interfaces. It never has any interface, so it is asked for all of them each time. */
-    private static final class Recorder implements Tunnel {
+    private static final class Recorder implements WireGuardBackend {
         /** The peers of each whole plan that differs from the one before. */
         private final List<Set<String>> plans = new CopyOnWriteArrayList<>();
 
@@ -98,20 +98,20 @@ class TamperTest {
         @Override
         public ActualNetwork read() {
             looks.incrementAndGet();
-            return new ActualNetwork(ActualPlane.absent(), ActualPlane.absent());
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         }
 
         @Override
-        public void apply(List<Change> changes) {
+        public void apply(List<NetworkChange> changes) {
             Set<String> peers = new TreeSet<>();
-            for (Change change : changes) {
-                if (change instanceof Change.SetPrivateKey whole) {
+            for (NetworkChange change : changes) {
+                if (change instanceof NetworkChange.SetPrivateKey whole) {
                     // Which entry has an address changes by itself: a pair without a session goes to a relay after 5 s.
                     whole.peers().forEach(peer -> {
                         peers.add(peer.key() + " " + peer.endpoint());
                         peer.allowedIps().forEach(prefix -> peers.add(prefix.toString()));
                     });
-                } else if (change instanceof Change.PeerChange) {
+                } else if (change instanceof NetworkChange.PeerChange) {
                     peers.add(change.toString());
                 }
             }
@@ -127,7 +127,7 @@ class TamperTest {
         }
 
         @Override
-        public String backend() {
+        public String description() {
             return "none";
         }
 

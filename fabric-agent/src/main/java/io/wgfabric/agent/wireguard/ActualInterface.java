@@ -1,0 +1,52 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The observed state of one WireGuard interface.
+ *
+ * @param exists if false, all other components are empty
+ * @param up whether the link is up
+ * @param mtu the MTU in bytes
+ * @param publicKey the interface's public key, or null if no private key is set
+ * @param listenPort the UDP port; 0 if none
+ * @param addresses the /32 and /128 addresses, excluding link-local ones
+ * @param peers the peers by public key
+ * @param routes the routes through this interface, by destination: those in the overlay routing table and the default
+ *     routes in the exit node table, excluding routes that the kernel created
+ */
+public record ActualInterface(
+        boolean exists,
+        boolean up,
+        int mtu,
+        @Nullable PublicKey publicKey,
+        int listenPort,
+        Set<Address> addresses,
+        Map<PublicKey, ActualPeer> peers,
+        Map<Prefix, IpRoute> routes) {
+
+    public ActualInterface {
+        addresses = Collections.unmodifiableSet(new TreeSet<>(addresses));
+        peers = Collections.unmodifiableMap(new TreeMap<>(peers));
+        routes = Collections.unmodifiableMap(new TreeMap<>(routes));
+    }
+
+    /** Returns the state of an interface that does not exist. */
+    public static ActualInterface absent() {
+        return new ActualInterface(false, false, 0, null, 0, Set.of(), Map.of(), Map.of());
+    }
+
+    ActualInterface filterPeers(Set<PublicKey> keys) {
+        Map<PublicKey, ActualPeer> retained = new TreeMap<>(peers);
+        retained.keySet().retainAll(keys);
+        return new ActualInterface(exists, up, mtu, publicKey, listenPort, addresses, retained, routes);
+    }
+}

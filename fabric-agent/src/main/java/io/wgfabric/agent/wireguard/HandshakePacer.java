@@ -1,0 +1,160 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.PublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Limits the number of concurrent initial WireGuard handshakes and retries lost ones early. Not thread-safe.
+ *
+ * <p>A keepalive triggers a handshake. If a whole mesh starts together and every node initiates all its handshakes at
+ * once, they starve for CPU, are retransmitted and delay each other further. Keepalives are therefore enabled for only
+ * a few peers at a time, and for more as those respond. All peers are configured from the start, so real traffic
+ * triggers a handshake without queuing. Each node starts with the IDs that follow its own, which spreads the load.
+ *
+ * <p>An initiation is lost if the responder is not ready, and WireGuard retransmits only after 5 s (REKEY_TIMEOUT).
+ * Removing and re-adding a peer restarts the handshake, which is harmless before its first session. The initiator does
+ * this a few times with backoff and then leaves retries to WireGuard.
+ */
+public final class HandshakePacer {
+    /** The maximum number of initial handshakes that this node has in flight. */
+    static final int MAX_CONCURRENT = 16;
+
+    /** The time after which a handshake without a response no longer counts toward the concurrency limit. */
+    static final Duration PENDING_TIMEOUT = Duration.ofSeconds(1);
+
+    /** The time that each attempt waits for a response: three round trips on a slow path. */
+    private static final List<Duration> RETRY_DELAYS =
+            List.of(Duration.ofMillis(400), Duration.ofMillis(900), Duration.ofMillis(1800));
+
+    private record PeerSlot(int slot, PublicKey key) {}
+
+    private record Attempt(int number, Instant startedAt) {}
+
+    private final String selfId;
+    private Map<PeerSlot, Attempt> attempts = new HashMap<>();
+    private Map<PeerSlot, Instant> startTimes = new HashMap<>();
+    private boolean hasQueued;
+
+    /** Creates a pacer for the node with the given ID. */
+    public HandshakePacer(String selfId) {
+        this.selfId = selfId;
+    }
+
+    /** Returns the desired network with keepalives disabled for peers that are still queued. */
+    public DesiredNetwork pace(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+        Map<PeerSlot, Instant> nextStartTimes = new HashMap<>();
+        List<DesiredPeer> candidates = new ArrayList<>();
+        int pending = 0;
+        for (DesiredPeer peer : desired.peers()) {
+            PeerSlot peerSlot = new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+            if (!isPaced(peer) || hasHandshake(peerSlot, actual)) {
+                continue;
+            }
+            Instant startedAt = startTimes.get(peerSlot);
+            if (startedAt == null) {
+                candidates.add(peer);
+            } else {
+                nextStartTimes.put(peerSlot, startedAt);
+                pending += now.isBefore(startedAt.plus(PENDING_TIMEOUT)) ? 1 : 0;
+            }
+        }
+        candidates.sort(Comparator.comparing((DesiredPeer peer) -> peer.nodeId().compareTo(selfId) < 0)
+                .thenComparing(DesiredPeer::nodeId));
+        int capacity = Math.max(0, Math.min(MAX_CONCURRENT - pending, candidates.size()));
+        for (DesiredPeer peer : candidates.subList(0, capacity)) {
+            nextStartTimes.put(new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot()))), now);
+        }
+        startTimes = nextStartTimes;
+        Set<DesiredPeer> deferred = Set.copyOf(candidates.subList(capacity, candidates.size()));
+        hasQueued = !deferred.isEmpty();
+        return deferred.isEmpty()
+                ? desired
+                : desired.withPeers(desired.peers().stream()
+                        .map(peer -> deferred.contains(peer) ? peer.withKeepalive(0) : peer)
+                        .toList());
+    }
+
+    /**
+     * Returns whether a peer's initial handshake is paced. Paths that are only being probed and carry no traffic are
+     * left to WireGuard, because both ends probe them on their own schedule.
+     */
+    private static boolean isPaced(DesiredPeer peer) {
+        return peer.initiator()
+                && peer.psk(peer.slot()) != null
+                && peer.keepaliveSeconds() > 0
+                && !peer.allowedIps().isEmpty()
+                && peer.endpoint(peer.slot()) != null;
+    }
+
+    private static boolean hasHandshake(PeerSlot peerSlot, ActualNetwork actual) {
+        ActualPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+        return entry != null && entry.lastHandshake() != null;
+    }
+
+    /**
+     * Returns the changes that restart overdue initial handshakes.
+     *
+     * @param desired the result of {@link #pace}
+     * @param reader re-reads the interfaces, because a handshake may have completed in the meantime, and removing that
+     *     peer would destroy a session that the remote end already uses
+     */
+    public List<NetworkChange> retry(
+            DesiredNetwork desired, ActualNetwork actual, Supplier<ActualNetwork> reader, Instant now) {
+        List<DesiredPeer> due = new ArrayList<>();
+        Map<PeerSlot, Attempt> nextAttempts = new HashMap<>();
+        for (DesiredPeer peer : desired.peers()) {
+            PeerSlot peerSlot = new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+            if (!isPaced(peer) || !isAwaitingHandshake(peerSlot, actual)) {
+                continue;
+            }
+            Attempt attempt = attempts.getOrDefault(peerSlot, new Attempt(0, now));
+            if (attempt.number() < RETRY_DELAYS.size()
+                    && !now.isBefore(attempt.startedAt().plus(RETRY_DELAYS.get(attempt.number())))) {
+                due.add(peer);
+                attempt = new Attempt(attempt.number() + 1, now);
+            }
+            nextAttempts.put(peerSlot, attempt);
+        }
+        attempts = nextAttempts;
+        return due.isEmpty() ? List.of() : recreatePeers(due, reader.get());
+    }
+
+    private static List<NetworkChange> recreatePeers(List<DesiredPeer> due, ActualNetwork actual) {
+        List<NetworkChange> changes = new ArrayList<>();
+        for (DesiredPeer peer : due) {
+            int slot = peer.slot();
+            PublicKey key = Objects.requireNonNull(peer.key(slot));
+            if (isAwaitingHandshake(new PeerSlot(slot, key), actual)) {
+                changes.add(new NetworkChange.RemovePeer(slot, key));
+                changes.add(new NetworkChange.AddPeer(
+                        slot,
+                        new PeerConfig(
+                                key,
+                                peer.allowedIps(),
+                                peer.endpoint(slot),
+                                peer.keepaliveSeconds(),
+                                Objects.requireNonNull(peer.psk(slot)))));
+            }
+        }
+        return changes;
+    }
+
+    private static boolean isAwaitingHandshake(PeerSlot peerSlot, ActualNetwork actual) {
+        ActualPeer entry = actual.slot(peerSlot.slot()).peers().get(peerSlot.key());
+        return entry != null && entry.lastHandshake() == null;
+    }
+
+    /** Returns whether any peer is still queued or has retries left. */
+    public boolean isWaiting() {
+        return hasQueued || attempts.values().stream().anyMatch(attempt -> attempt.number() < RETRY_DELAYS.size());
+    }
+}

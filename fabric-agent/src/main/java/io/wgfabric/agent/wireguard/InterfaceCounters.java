@@ -1,0 +1,47 @@
+package io.wgfabric.agent.wireguard;
+
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.StringTokenizer;
+
+/**
+ * The kernel's traffic counters for an interface since its creation. The cost of reading them does not depend on the
+ * number of peers.
+ *
+ * @param received the number of packets received
+ * @param sent the number of packets sent
+ * @param bytes the total bytes in both directions
+ */
+public record InterfaceCounters(long received, long sent, long bytes) {
+    /** The counters file for this process's network namespace; {@code /sys} may show a different namespace. */
+    private static final String PROC_NET_DEV = "/proc/self/net/dev";
+
+    /** The number of columns per direction, of which the first two are bytes and packets (proc_pid_net(5)). */
+    private static final int COLUMNS = 8;
+
+    /** Returns the counters of an interface, or empty if it does not exist or they cannot be read. */
+    static Optional<InterfaceCounters> read(String name) {
+        try (InputStream in = new FileInputStream(PROC_NET_DEV)) {
+            return parse(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1), name);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    static Optional<InterfaceCounters> parse(String text, String name) {
+        // Names are right-aligned, so a long name starts at the beginning of its line.
+        int offset = Math.max(text.indexOf(' ' + name + ':'), text.indexOf('\n' + name + ':'));
+        if (offset < 0) {
+            return Optional.empty();
+        }
+        StringTokenizer tokens = new StringTokenizer(text.substring(offset + name.length() + 2));
+        long[] numbers = new long[COLUMNS + 2];
+        for (int i = 0; i < numbers.length; i++) {
+            numbers[i] = Long.parseLong(tokens.nextToken());
+        }
+        return Optional.of(new InterfaceCounters(numbers[1], numbers[COLUMNS + 1], numbers[0] + numbers[COLUMNS]));
+    }
+}

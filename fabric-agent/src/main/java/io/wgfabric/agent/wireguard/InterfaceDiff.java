@@ -1,0 +1,223 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the changes between the actual and desired state of one WireGuard interface. {@link Reconciler} determines
+ * the order of the steps.
+ */
+final class InterfaceDiff {
+    /** The temporary keepalive that triggers a handshake for a migrating peer that normally has no keepalive. */
+    static final int HANDSHAKE_KEEPALIVE_SECONDS = 25;
+
+    private final int slot;
+    private final DesiredNetwork desired;
+    private final InterfaceKey key;
+    private final ActualInterface actual;
+    private final Instant now;
+    private final boolean rekeys;
+    private final boolean stillInUse;
+    private final Map<PublicKey, PeerConfig> desiredPeers = new TreeMap<>();
+    private final Set<PublicKey> unknownPeers = new HashSet<>();
+
+    InterfaceDiff(
+            int slot,
+            DesiredNetwork desired,
+            InterfaceKey key,
+            ActualInterface actual,
+            PeerSlotAssignment assignment,
+            Instant now) {
+        this.slot = slot;
+        this.desired = desired;
+        this.key = key;
+        this.actual = actual;
+        this.now = now;
+        this.stillInUse = assignment.isStillInUse(slot) && actual.publicKey() != null;
+        this.rekeys = assignment.needsRekey(slot) && !stillInUse;
+        for (DesiredPeer peer : desired.peers()) {
+            PublicKey peerKey = peer.key(slot);
+            PresharedKey psk = peerKey == null ? null : selectPsk(peer, peerKey, assignment);
+            if (peerKey != null && psk != null) {
+                desiredPeers.put(peerKey, peerConfig(peer, peerKey, psk, assignment));
+            }
+        }
+    }
+
+    /**
+     * Returns the PSK for a peer's entry, or null if the peer cannot be configured yet. A PSK is tied to the keys of
+     * both ends, so an entry keeps its PSK while the interface keeps its old key. It also keeps a PSK that this node no
+     * longer knows, to avoid breaking the tunnel.
+     */
+    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerSlotAssignment assignment) {
+        PresharedKey desiredPsk = peer.psk(slot);
+        ActualPeer entry = rekeys ? null : actual.peers().get(peerKey);
+        if (entry == null) {
+            return desiredPsk;
+        }
+        boolean keepExisting = assignment.needsRekey(slot)
+                || (desiredPsk == null && !entry.presharedKey().isNone());
+        return keepExisting ? entry.presharedKey() : desiredPsk;
+    }
+
+    private PeerConfig peerConfig(
+            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerSlotAssignment assignment) {
+        if (!peer.initiator()) {
+            return new PeerConfig(peerKey, peer.allowedIps(), null, 0, psk);
+        }
+        int keepalive = 0;
+        if (peer.slot() == slot) {
+            boolean migrating = assignment.uses(peer, 1 - slot);
+            keepalive =
+                    peer.keepaliveSeconds() == 0 && migrating ? HANDSHAKE_KEEPALIVE_SECONDS : peer.keepaliveSeconds();
+        } else if (assignment.uses(peer, slot)) {
+            keepalive = peer.keepaliveSeconds();
+        }
+        return new PeerConfig(peerKey, peer.allowedIps(), peer.endpoint(slot), keepalive, psk);
+    }
+
+    /**
+     * Adds the link-level changes. The port is bound last, when a failure is reported immediately, but before any peer
+     * can be contacted.
+     */
+    void setUpLink(List<NetworkChange> changes) {
+        if (!actual.exists()) {
+            changes.add(new NetworkChange.CreateInterface(slot));
+        }
+        for (Address address : desired.addresses()) {
+            if (!actual.addresses().contains(address)) {
+                changes.add(new NetworkChange.AddAddress(slot, address));
+            }
+        }
+        if (actual.mtu() != desired.mtu()) {
+            changes.add(new NetworkChange.SetMtu(slot, desired.mtu()));
+        }
+        if (!actual.up()) {
+            changes.add(new NetworkChange.BringUp(slot));
+        }
+        if (actual.listenPort() != key.listenPort()) {
+            changes.add(new NetworkChange.SetListenPort(slot, key.listenPort()));
+        }
+    }
+
+    void setInitialKey(List<NetworkChange> changes) {
+        if (actual.publicKey() == null) {
+            changes.add(setPrivateKey());
+        }
+    }
+
+    void addPeers(List<NetworkChange> changes) {
+        if (rekeys) {
+            return;
+        }
+        Map<Prefix, PublicKey> owners = new HashMap<>();
+        actual.peers().forEach((owner, peer) -> peer.allowedIps().forEach(prefix -> owners.put(prefix, owner)));
+        desiredPeers.forEach((peerKey, config) -> {
+            if (actual.peers().containsKey(peerKey)) {
+                addAllowedIps(config, owners, changes);
+            } else {
+                changes.add(new NetworkChange.AddPeer(slot, config));
+                config.allowedIps().forEach(prefix -> owners.put(prefix, peerKey));
+            }
+        });
+        desiredPeers.forEach((peerKey, config) -> {
+            ActualPeer peer = actual.peers().get(peerKey);
+            if (peer != null) {
+                updatePeer(config, peer, owners, changes);
+            }
+        });
+    }
+
+    private void addAllowedIps(PeerConfig config, Map<Prefix, PublicKey> owners, List<NetworkChange> changes) {
+        Set<Prefix> missing = new TreeSet<>();
+        for (Prefix prefix : config.allowedIps()) {
+            if (!Objects.equals(config.key(), owners.put(prefix, config.key()))) {
+                missing.add(prefix);
+            }
+        }
+        if (!missing.isEmpty()) {
+            changes.add(new NetworkChange.AddAllowedIps(slot, config.key(), missing, config.allowedIps()));
+        }
+    }
+
+    private void updatePeer(
+            PeerConfig config, ActualPeer peer, Map<Prefix, PublicKey> owners, List<NetworkChange> changes) {
+        boolean hasExtraPrefixes = peer.allowedIps().stream()
+                .anyMatch(prefix -> Objects.equals(config.key(), owners.get(prefix))
+                        && !config.allowedIps().contains(prefix));
+        if (hasExtraPrefixes) {
+            changes.add(new NetworkChange.ReplaceAllowedIps(slot, config.key(), config.allowedIps()));
+        }
+        if (!config.presharedKey().equals(peer.presharedKey())) {
+            changes.add(new NetworkChange.SetPresharedKey(slot, config.key(), config.presharedKey()));
+        }
+        // Keep the endpoint of a live session, because WireGuard tracks the peer as it roams.
+        Endpoint endpoint = config.endpoint();
+        if (endpoint != null && !endpoint.equals(peer.endpoint()) && !peer.isLive(now)) {
+            changes.add(new NetworkChange.SetEndpoint(slot, config.key(), endpoint));
+        }
+        if (config.keepaliveSeconds() != peer.keepaliveSeconds()) {
+            changes.add(new NetworkChange.SetKeepalive(slot, config.key(), config.keepaliveSeconds()));
+        }
+    }
+
+    void rotateKey(List<NetworkChange> changes) {
+        if (rekeys && actual.publicKey() != null) {
+            changes.add(setPrivateKey());
+        }
+    }
+
+    private NetworkChange setPrivateKey() {
+        return new NetworkChange.SetPrivateKey(
+                slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
+    }
+
+    /**
+     * Removes peers whose allowed IPs no longer belong to any node. A node's old key stays until its new key has taken
+     * over.
+     */
+    void removeUnknownPeers(List<NetworkChange> changes) {
+        Set<Prefix> memberPrefixes = new HashSet<>();
+        desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
+        actual.peers().forEach((peerKey, peer) -> {
+            if (!desiredPeers.containsKey(peerKey)
+                    && !peer.allowedIps().isEmpty()
+                    && Collections.disjoint(peer.allowedIps(), memberPrefixes)) {
+                unknownPeers.add(peerKey);
+                changes.add(new NetworkChange.RemovePeer(slot, peerKey));
+            }
+        });
+    }
+
+    void removeStalePeers(List<NetworkChange> changes) {
+        if (rekeys) {
+            return;
+        }
+        for (PublicKey peerKey : actual.peers().keySet()) {
+            if (!desiredPeers.containsKey(peerKey) && !unknownPeers.contains(peerKey)) {
+                changes.add(new NetworkChange.RemovePeer(slot, peerKey));
+            }
+        }
+    }
+
+    void removeAddresses(List<NetworkChange> changes) {
+        for (Address address : actual.addresses()) {
+            if (!desired.addresses().contains(address)) {
+                changes.add(new NetworkChange.RemoveAddress(slot, address));
+            }
+        }
+    }
+}

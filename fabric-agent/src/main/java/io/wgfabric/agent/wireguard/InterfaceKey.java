@@ -1,0 +1,21 @@
+package io.wgfabric.agent.wireguard;
+
+/**
+ * The private key and UDP listen port (1 to 65535) of a WireGuard interface. A node's two interfaces never share
+ * either.
+ *
+ * @param force whether to set the key even if peers still use the old one, because all that could migrate have done so
+ */
+public record InterfaceKey(PrivateKey privateKey, int listenPort, boolean force) {
+
+    public InterfaceKey {
+        if (listenPort < 1 || listenPort > 65_535) {
+            throw new IllegalArgumentException("a listen port lies between 1 and 65535, not " + listenPort);
+        }
+    }
+
+    /** Creates a key that is applied only once no peer uses the old one. */
+    public InterfaceKey(PrivateKey privateKey, int listenPort) {
+        this(privateKey, listenPort, false);
+    }
+}

@@ -1,0 +1,33 @@
+package io.wgfabric.agent.wireguard;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The ordered changes that one reconcile pass should apply.
+ *
+ * @param changes may be applied partially; the next pass plans the remainder
+ * @param pendingPeers the IDs of the nodes that await a handshake on their target interface slot
+ */
+public record ReconcilePlan(List<NetworkChange> changes, Set<String> pendingPeers) {
+
+    public ReconcilePlan {
+        changes = List.copyOf(changes);
+        pendingPeers = Collections.unmodifiableSet(new TreeSet<>(pendingPeers));
+    }
+
+    /** Returns whether the actual state equals the desired state: there are no changes and no pending peers. */
+    public boolean isConverged() {
+        return changes.isEmpty() && pendingPeers.isEmpty();
+    }
+
+    /**
+     * Returns whether applying this plan reaches the desired state. That holds if no peer is pending and all changes
+     * are peer changes, which need no follow-up.
+     */
+    public boolean convergesWhenApplied() {
+        return pendingPeers.isEmpty() && changes.stream().allMatch(NetworkChange.PeerChange.class::isInstance);
+    }
+}

@@ -1,0 +1,111 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Prefix;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The input to policy routing, which determines whether a packet enters the overlay or bypasses it.
+ *
+ * @param addresses this node's overlay addresses
+ * @param pools the overlay address pools
+ * @param remoteSubnets the subnets behind other nodes, excluding /0
+ * @param localSubnets the subnets that this node routes for other nodes, excluding /0
+ * @param attachedSubnets the subnets attached to this host's non-tunnel interfaces
+ * @param wireGuardPorts WireGuard's UDP source ports
+ * @param apiPorts the TCP ports on which this host serves as a manager
+ * @param managers the managers' underlay endpoints
+ * @param useExitNode whether traffic without a more specific route must use an exit node or be dropped
+ */
+public record RouteConfig(
+        List<Address> addresses,
+        List<Prefix> pools,
+        List<Prefix> remoteSubnets,
+        List<Prefix> localSubnets,
+        Set<Prefix> attachedSubnets,
+        Set<Integer> wireGuardPorts,
+        Set<Integer> apiPorts,
+        Set<Endpoint> managers,
+        boolean useExitNode) {
+
+    public RouteConfig {
+        addresses = List.copyOf(addresses);
+        pools = List.copyOf(pools);
+        remoteSubnets = List.copyOf(remoteSubnets);
+        localSubnets = List.copyOf(localSubnets);
+        attachedSubnets = sorted(attachedSubnets);
+        wireGuardPorts = sorted(wireGuardPorts);
+        apiPorts = sorted(apiPorts);
+        managers = sorted(managers);
+    }
+
+    /** Creates the configuration of a node that is not a subnet router. */
+    public RouteConfig(
+            List<Address> addresses,
+            List<Prefix> pools,
+            List<Prefix> remoteSubnets,
+            Set<Prefix> attachedSubnets,
+            Set<Integer> wireGuardPorts,
+            Set<Integer> apiPorts,
+            Set<Endpoint> managers,
+            boolean useExitNode) {
+        this(
+                addresses,
+                pools,
+                remoteSubnets,
+                List.of(),
+                attachedSubnets,
+                wireGuardPorts,
+                apiPorts,
+                managers,
+                useExitNode);
+    }
+
+    private static <T extends Comparable<T>> Set<T> sorted(Collection<T> values) {
+        return Collections.unmodifiableSet(new TreeSet<>(values));
+    }
+
+    /** Returns the configuration of a node that is no longer a cluster member. */
+    public static RouteConfig empty(Set<Integer> wireGuardPorts) {
+        return new RouteConfig(List.of(), List.of(), List.of(), Set.of(), wireGuardPorts, Set.of(), Set.of(), false);
+    }
+
+    private boolean hasAddress(boolean v4) {
+        return addresses.stream().anyMatch(address -> address.isV4() == v4);
+    }
+
+    /** Returns the pools of one address family; empty if this node has no address in that family. */
+    List<Prefix> pools(boolean v4) {
+        return filterByFamily(pools, v4);
+    }
+
+    /** Returns other nodes' subnets of one address family; empty if this node has no address in that family. */
+    List<Prefix> remoteSubnets(boolean v4) {
+        return filterByFamily(remoteSubnets, v4);
+    }
+
+    /** Returns this node's subnets of one address family; empty if it has no address in that family. */
+    List<Prefix> localSubnets(boolean v4) {
+        return filterByFamily(localSubnets, v4);
+    }
+
+    /** Returns the directly attached subnets that lie within a pool and therefore bypass the overlay. */
+    List<Prefix> attachedSubnetsInPools(boolean v4) {
+        return attachedSubnets.stream()
+                .filter(subnet -> pools(v4).stream()
+                        .anyMatch(pool -> pool.length() <= subnet.length() && pool.contains(subnet.address())))
+                .toList();
+    }
+
+    private List<Prefix> filterByFamily(List<Prefix> networks, boolean v4) {
+        return networks.stream()
+                .filter(network -> network.isV4() == v4 && hasAddress(v4))
+                .distinct()
+                .toList();
+    }
+}

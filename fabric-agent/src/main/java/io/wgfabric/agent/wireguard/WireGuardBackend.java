@@ -1,0 +1,80 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.PublicKey;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads and configures this node's WireGuard interfaces, in the kernel or in a userspace process. The interfaces
+ * outlive this process; its successor discovers them with {@link #read()}.
+ *
+ * <p>Not thread-safe. Every method blocks, and throws if a step times out. {@link #read()} has no side effects and
+ * {@link #tearDown()} is idempotent. {@link #apply} expects changes computed from the latest {@link #read()} and can be
+ * retried after a new read.
+ */
+public interface WireGuardBackend {
+
+    /**
+     * Returns the current state of the interfaces. External changes to interfaces, addresses and routes may take a few
+     * milliseconds to appear.
+     *
+     * @throws NetworkConfigException if the system does not respond, or another program owns an interface with this
+     *     node's name
+     */
+    ActualNetwork read();
+
+    /** Returns the interface state with only the given peers, which may be cheaper than {@link #read()}. */
+    default ActualNetwork read(Set<PublicKey> peers) {
+        return read().filterPeers(peers);
+    }
+
+    /**
+     * Returns the main interface's traffic counters, which let an idle node skip {@link #read}. Empty if they are
+     * unknown or {@link #onChange} is not currently reporting changes.
+     */
+    default Optional<InterfaceCounters> counters() {
+        return Optional.empty();
+    }
+
+    /**
+     * Applies the changes in order, batching consecutive peer changes for one interface into a transaction.
+     *
+     * @throws NetworkConfigException if a change fails; earlier changes stay applied and later ones are skipped. If the
+     *     listen port is in use, a newly created interface is deleted again.
+     */
+    void apply(List<NetworkChange> changes);
+
+    /**
+     * Applies the policy routing configuration to this host; {@link RouteConfig#empty} removes it. Cheap if nothing has
+     * changed. Backends that do not use the host's routing do nothing.
+     *
+     * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
+     */
+    default void applyRouting(RouteConfig config) {}
+
+    /**
+     * Deletes the interfaces, if any, together with their addresses and routes.
+     *
+     * @throws NetworkConfigException if they cannot be deleted
+     */
+    void tearDown();
+
+    /**
+     * Sets the listener to call, on any thread, when the host's addresses or any interface state other than peers
+     * change. This lets the agent repair changes before its next scheduled pass. Notifications are best-effort.
+     */
+    default void onChange(Runnable listener) {}
+
+    /**
+     * Releases the resources that speed up {@link #read()}. The interfaces remain and the backend stays usable.
+     * Idempotent.
+     */
+    default void release() {}
+
+    /**
+     * Returns the WireGuard implementation for display: {@code kernel} or a program name, with its version if known.
+     * Thread-safe.
+     */
+    String description();
+}

@@ -1,0 +1,267 @@
+package io.wgfabric.agent.wireguard;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An in-memory backend with WireGuard's semantics: each prefix has one owner, a new key ends all sessions, and a route
+ * requires the link to be up. Changes that a real system would reject fail.
+ */
+public final class FakeWireGuardBackend
+        implements WireGuardBackend, NetworkChange.LinkVisitor, NetworkChange.PeerVisitor {
+    private final List<@Nullable FakeInterface> interfaces = new ArrayList<>();
+
+    private static final class FakeInterface {
+        boolean up;
+        int mtu = DesiredNetwork.DEFAULT_MTU;
+
+        @Nullable PublicKey key;
+
+        int port;
+        final Set<Address> addresses = new TreeSet<>();
+        final Map<PublicKey, ActualPeer> peers = new TreeMap<>();
+        final Map<Prefix, IpRoute> routes = new TreeMap<>();
+    }
+
+    public FakeWireGuardBackend() {
+        interfaces.add(null);
+        interfaces.add(null);
+    }
+
+    /** Returns a backend initialized with the given state. */
+    static FakeWireGuardBackend of(ActualNetwork state) {
+        FakeWireGuardBackend backend = new FakeWireGuardBackend();
+        for (int slot = 0; slot < 2; slot++) {
+            ActualInterface actual = state.slot(slot);
+            if (actual.exists()) {
+                FakeInterface iface = new FakeInterface();
+                iface.up = actual.up();
+                iface.mtu = actual.mtu();
+                iface.key = actual.publicKey();
+                iface.port = actual.listenPort();
+                iface.addresses.addAll(actual.addresses());
+                iface.peers.putAll(actual.peers());
+                iface.routes.putAll(actual.routes());
+                backend.interfaces.set(slot, iface);
+            }
+        }
+        return backend;
+    }
+
+    @Override
+    public ActualNetwork read() {
+        return new ActualNetwork(read(0), read(1));
+    }
+
+    private ActualInterface read(int slot) {
+        FakeInterface iface = interfaces.get(slot);
+        return iface == null
+                ? ActualInterface.absent()
+                : new ActualInterface(
+                        true, iface.up, iface.mtu, iface.key, iface.port, iface.addresses, iface.peers, iface.routes);
+    }
+
+    @Override
+    public void apply(List<NetworkChange> changes) {
+        for (NetworkChange change : changes) {
+            if (change instanceof NetworkChange.LinkChange link) {
+                link.accept(this);
+            } else if (change instanceof NetworkChange.PeerChange peer) {
+                peer.accept(this);
+            } else if (change instanceof NetworkChange.PutRoute put) {
+                require(interfaceFor(put).up, put);
+                require(put.source() == null || interfaceFor(put).addresses.contains(put.source()), put);
+                interfaceFor(put).routes.put(put.destination(), new IpRoute(put.destination(), put.source()));
+            } else if (change instanceof NetworkChange.RemoveRoute remove) {
+                require(interfaceFor(remove).routes.remove(remove.destination()) != null, remove);
+            }
+        }
+    }
+
+    @Override
+    public String description() {
+        return "simulated";
+    }
+
+    @Override
+    public void tearDown() {
+        interfaces.set(0, null);
+        interfaces.set(1, null);
+    }
+
+    /** Records a completed handshake with a peer. */
+    public void handshake(int slot, PublicKey peer, Instant time) {
+        FakeInterface iface = interfaces.get(slot);
+        ActualPeer old = iface == null ? null : iface.peers.get(peer);
+        if (iface != null && old != null) {
+            iface.peers.put(
+                    peer,
+                    new ActualPeer(
+                            old.allowedIps(), old.endpoint(), old.keepaliveSeconds(), time, 0, 0, old.presharedKey()));
+        }
+    }
+
+    private FakeInterface interfaceFor(NetworkChange change) {
+        FakeInterface iface = interfaces.get(change.slot());
+        if (iface == null) {
+            throw new AssertionError("no interface for " + change);
+        }
+        return iface;
+    }
+
+    private static void require(boolean condition, NetworkChange change) {
+        if (!condition) {
+            throw new AssertionError("the system refuses " + change);
+        }
+    }
+
+    @Override
+    public void createInterface(NetworkChange.CreateInterface change) {
+        require(interfaces.get(change.slot()) == null, change);
+        interfaces.set(change.slot(), new FakeInterface());
+    }
+
+    @Override
+    public void addAddress(NetworkChange.AddAddress change) {
+        require(interfaceFor(change).addresses.add(change.address()), change);
+    }
+
+    /** Removes the address and, like Linux, the routes that use it as their source. */
+    @Override
+    public void removeAddress(NetworkChange.RemoveAddress change) {
+        require(interfaceFor(change).addresses.remove(change.address()), change);
+        interfaceFor(change).routes.values().removeIf(route -> Objects.equals(change.address(), route.source()));
+    }
+
+    @Override
+    public void setMtu(NetworkChange.SetMtu change) {
+        interfaceFor(change).mtu = change.mtu();
+    }
+
+    @Override
+    public void bringUp(NetworkChange.BringUp change) {
+        require(!interfaceFor(change).up, change);
+        interfaceFor(change).up = true;
+    }
+
+    @Override
+    public void setListenPort(NetworkChange.SetListenPort change) {
+        require(interfaceFor(change).up && interfaceFor(change).port != change.port(), change);
+        interfaceFor(change).port = change.port();
+    }
+
+    @Override
+    public void setPrivateKey(NetworkChange.SetPrivateKey change) {
+        require(interfaceFor(change).port == change.listenPort(), change);
+        interfaceFor(change).key = change.key().publicKey();
+        interfaceFor(change).peers.clear();
+        change.peers().forEach(peer -> add(interfaceFor(change), peer));
+    }
+
+    @Override
+    public void deleteInterface(NetworkChange.DeleteInterface change) {
+        interfaceFor(change);
+        interfaces.set(change.slot(), null);
+    }
+
+    private static void add(FakeInterface iface, PeerConfig peer) {
+        revokePrefixes(iface, peer.allowedIps());
+        iface.peers.put(
+                peer.key(),
+                new ActualPeer(
+                        peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0, peer.presharedKey()));
+    }
+
+    /** Removes the prefixes from the peers that currently own them. */
+    private static void revokePrefixes(FakeInterface iface, Set<Prefix> prefixes) {
+        iface.peers.replaceAll((key, peer) -> {
+            Set<Prefix> remaining = new TreeSet<>(peer.allowedIps());
+            remaining.removeAll(prefixes);
+            return with(peer, remaining, peer.endpoint(), peer.keepaliveSeconds());
+        });
+    }
+
+    private static ActualPeer with(ActualPeer peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
+        return new ActualPeer(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
+    }
+
+    private ActualPeer peer(NetworkChange change, PublicKey key) {
+        ActualPeer peer = interfaceFor(change).peers.get(key);
+        if (peer == null) {
+            throw new AssertionError("no peer for " + change);
+        }
+        return peer;
+    }
+
+    @Override
+    public void addPeer(NetworkChange.AddPeer change) {
+        require(!interfaceFor(change).peers.containsKey(change.peer().key()), change);
+        add(interfaceFor(change), change.peer());
+    }
+
+    @Override
+    public void addAllowedIps(NetworkChange.AddAllowedIps change) {
+        revokePrefixes(interfaceFor(change), change.added());
+        ActualPeer peer = peer(change, change.key());
+        Set<Prefix> allowed = new TreeSet<>(peer.allowedIps());
+        allowed.addAll(change.added());
+        interfaceFor(change).peers.put(change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
+    }
+
+    @Override
+    public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
+        revokePrefixes(interfaceFor(change), change.allowedIps());
+        ActualPeer peer = peer(change, change.key());
+        interfaceFor(change)
+                .peers
+                .put(change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
+    }
+
+    @Override
+    public void setEndpoint(NetworkChange.SetEndpoint change) {
+        ActualPeer peer = peer(change, change.key());
+        interfaceFor(change)
+                .peers
+                .put(change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
+    }
+
+    @Override
+    public void setKeepalive(NetworkChange.SetKeepalive change) {
+        ActualPeer peer = peer(change, change.key());
+        interfaceFor(change).peers.put(change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
+    }
+
+    @Override
+    public void setPresharedKey(NetworkChange.SetPresharedKey change) {
+        ActualPeer old = peer(change, change.key());
+        interfaceFor(change)
+                .peers
+                .put(
+                        change.key(),
+                        new ActualPeer(
+                                old.allowedIps(),
+                                old.endpoint(),
+                                old.keepaliveSeconds(),
+                                old.lastHandshake(),
+                                0,
+                                0,
+                                change.presharedKey()));
+    }
+
+    @Override
+    public void removePeer(NetworkChange.RemovePeer change) {
+        peer(change, change.key());
+        interfaceFor(change).peers.remove(change.key());
+    }
+}

@@ -1,0 +1,214 @@
+package io.wgfabric.agent.wireguard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class HandshakePacerTest {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Set<Prefix> ALLOWED = Set.of(Prefix.parse("10.0.0.2/32"));
+    private static final Endpoint ENDPOINT = Endpoint.parse("192.0.2.2:51820");
+
+    private final PublicKey peerKey = PrivateKey.generate(new SecureRandom()).publicKey();
+    private final HandshakePacer pacer = new HandshakePacer("self");
+
+    private DesiredNetwork desired(boolean initiator) {
+        return new DesiredNetwork(
+                List.of(Address.parse("10.0.0.1")),
+                List.of(),
+                1420,
+                new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820),
+                null,
+                List.of(new DesiredPeer(
+                        "n",
+                        ALLOWED,
+                        peerKey,
+                        null,
+                        ActualNetwork.MAIN,
+                        initiator,
+                        initiator ? ENDPOINT : null,
+                        null,
+                        initiator ? 25 : 0)));
+    }
+
+    private ActualNetwork actual(@Nullable Instant handshake) {
+        return new ActualNetwork(
+                new ActualInterface(
+                        true,
+                        true,
+                        1420,
+                        null,
+                        51820,
+                        Set.of(),
+                        Map.of(peerKey, new ActualPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)),
+                        Map.of()),
+                ActualInterface.absent());
+    }
+
+    private int retriesAt(boolean initiator, @Nullable Instant handshake, long millis) {
+        return retriesAt(initiator, handshake, handshake, millis);
+    }
+
+    /**
+     * Returns the number of retries at the given time.
+     *
+     * @param laterHandshake the handshake time that a second read of the interface returns
+     */
+    private int retriesAt(
+            boolean initiator, @Nullable Instant handshake, @Nullable Instant laterHandshake, long millis) {
+        List<NetworkChange> changes = pacer.retry(
+                desired(initiator), actual(handshake), () -> actual(laterHandshake), START.plusMillis(millis));
+        if (!changes.isEmpty()) {
+            assertEquals(2, changes.size());
+            assertInstanceOf(NetworkChange.RemovePeer.class, changes.get(0));
+            assertInstanceOf(NetworkChange.AddPeer.class, changes.get(1));
+        }
+        return changes.size() / 2;
+    }
+
+    @Test
+    void retriesMissingHandshakeThreeTimes() {
+        int count = 0;
+        for (long millis = 0; millis <= 60_000; millis += 50) {
+            count += retriesAt(true, null, millis);
+        }
+        assertEquals(3, count);
+        assertFalse(pacer.isWaiting());
+    }
+
+    @Test
+    void doesNotRetryAfterHandshake() {
+        retriesAt(true, null, 0);
+        assertTrue(pacer.isWaiting());
+        for (long millis = 50; millis <= 60_000; millis += 50) {
+            assertEquals(0, retriesAt(true, START, millis));
+        }
+        assertFalse(pacer.isWaiting());
+    }
+
+    @Test
+    void keepsSessionIfHandshakeCompletesBeforeRetry() {
+        for (long millis = 0; millis <= 60_000; millis += 50) {
+            assertEquals(0, retriesAt(true, null, START, millis));
+        }
+    }
+
+    @Test
+    void responderDoesNotRetry() {
+        for (long millis = 0; millis <= 60_000; millis += 50) {
+            assertEquals(0, retriesAt(false, null, millis));
+        }
+    }
+
+    private static final int PEER_COUNT = 40;
+    private static final List<PublicKey> KEYS = IntStream.range(0, PEER_COUNT)
+            .mapToObj(number -> PrivateKey.generate(new SecureRandom()).publicKey())
+            .toList();
+
+    private static DesiredPeer peer(int number) {
+        return new DesiredPeer(
+                String.format(Locale.ROOT, "n%02d", number),
+                Set.of(Prefix.parse("10.0.1." + number + "/32")),
+                KEYS.get(number),
+                null,
+                ActualNetwork.MAIN,
+                true,
+                ENDPOINT,
+                null,
+                25);
+    }
+
+    private static DesiredNetwork mesh() {
+        return new DesiredNetwork(
+                List.of(Address.parse("10.0.0.1")),
+                List.of(),
+                1420,
+                new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820),
+                null,
+                IntStream.range(0, PEER_COUNT)
+                        .mapToObj(HandshakePacerTest::peer)
+                        .toList());
+    }
+
+    /** Returns a state in which all peers are configured and the given ones have completed a handshake. */
+    private static ActualNetwork withHandshakes(Set<Integer> numbers) {
+        Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        for (int number = 0; number < PEER_COUNT; number++) {
+            Instant handshake = numbers.contains(number) ? START : null;
+            peers.put(KEYS.get(number), new ActualPeer(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
+        }
+        return new ActualNetwork(
+                new ActualInterface(true, true, 1420, null, 51820, Set.of(), peers, Map.of()),
+                ActualInterface.absent());
+    }
+
+    private static Set<Integer> started(DesiredNetwork paced) {
+        return IntStream.range(0, PEER_COUNT)
+                .filter(number -> paced.peers().get(number).keepaliveSeconds() > 0)
+                .boxed()
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Test
+    void limitsConcurrentHandshakes() {
+        HandshakePacer meshPacer = new HandshakePacer("n30");
+        Set<Integer> started = started(meshPacer.pace(mesh(), withHandshakes(Set.of()), START));
+        assertEquals(HandshakePacer.MAX_CONCURRENT, started.size());
+        assertTrue(
+                started.contains(30) && started.contains(39) && started.contains(0), "from its own id on: " + started);
+        assertEquals(started, started(meshPacer.pace(mesh(), withHandshakes(Set.of()), START.plusMillis(60))));
+        assertTrue(meshPacer.isWaiting());
+
+        Set<Integer> next = started(meshPacer.pace(mesh(), withHandshakes(Set.of(30, 31)), START.plusMillis(120)));
+        assertEquals(HandshakePacer.MAX_CONCURRENT + 2, next.size(), "who has answered keeps its keepalive");
+        assertTrue(next.containsAll(started));
+    }
+
+    @Test
+    void unresponsivePeersDoNotBlockQueue() {
+        HandshakePacer meshPacer = new HandshakePacer("n00");
+        Set<Integer> started = Set.of();
+        int rounds = 0;
+        for (; started.size() < PEER_COUNT; rounds++) {
+            assertTrue(rounds <= PEER_COUNT / HandshakePacer.MAX_CONCURRENT, "it ends");
+            Instant now = START.plus(HandshakePacer.PENDING_TIMEOUT.multipliedBy(rounds));
+            Set<Integer> next = started(meshPacer.pace(mesh(), withHandshakes(Set.of()), now));
+            assertTrue(next.containsAll(started), "what was begun is not stopped");
+            started = next;
+        }
+        assertEquals(1 + (PEER_COUNT - 1) / HandshakePacer.MAX_CONCURRENT, rounds);
+    }
+
+    @Test
+    void pacingChangesOnlyKeepalives() {
+        DesiredNetwork mesh = mesh();
+        DesiredNetwork paced = pacer.pace(mesh, withHandshakes(Set.of()), START);
+        assertEquals(
+                mesh.peers(),
+                paced.peers().stream().map(peer -> peer.withKeepalive(25)).toList());
+        Set<Integer> all = IntStream.range(0, PEER_COUNT).boxed().collect(Collectors.toSet());
+        assertEquals(mesh.peers(), pacer.pace(mesh, withHandshakes(all), START).peers());
+        assertFalse(pacer.isWaiting());
+        DesiredNetwork responder = desired(false);
+        assertEquals(
+                responder.peers(), pacer.pace(responder, actual(null), START).peers());
+    }
+}

@@ -1,0 +1,24 @@
+package io.wgfabric.agent.wireguard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Tests a simultaneous start of more nodes than the handshake concurrency limit. Run {@link MeshColdStartBenchmark}
+ * manually for larger meshes.
+ */
+@Tag("host")
+class MeshColdStartTest {
+    private static final int NODES = HandshakePacer.MAX_CONCURRENT + 4;
+
+    @Test
+    @Timeout(180)
+    void allPairsConnectAfterSimultaneousStart() throws Exception {
+        WireGuardTestbed.open().close();
+        MeshColdStartBenchmark.Result result = MeshColdStartBenchmark.run(NODES, true);
+        assertEquals(NODES * (NODES - 1), result.connected(), result::toString);
+    }
+}
