@@ -5,19 +5,19 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A clock that stands still until a test moves it, for {@link io.wgfabric.core.EmbeddedFabric#inMemory(java.util.List,
+ * A manually advanced clock for use with {@link io.wgfabric.core.EmbeddedFabric#inMemory(java.util.List,
  * InstantSource)}. Thread-safe.
  */
 public final class TestClock implements InstantSource {
     private volatile Instant now;
 
-    /** Begins with the year 2026. */
+    /** Creates a clock set to 2026-01-01T00:00:00Z. */
     public TestClock() {
         this(Instant.parse("2026-01-01T00:00:00Z"));
     }
 
-    public TestClock(Instant begin) {
-        now = begin;
+    public TestClock(Instant start) {
+        now = start;
     }
 
     @Override
@@ -25,11 +25,15 @@ public final class TestClock implements InstantSource {
         return now;
     }
 
-    /** @throws IllegalArgumentException if the time is negative: the fabric's own time never goes back */
-    public synchronized void advance(Duration by) {
-        if (by.isNegative()) {
+    /**
+     * Advances the clock.
+     *
+     * @throws IllegalArgumentException if the duration is negative, since cluster time never goes backward
+     */
+    public synchronized void advance(Duration duration) {
+        if (duration.isNegative()) {
             throw new IllegalArgumentException("time goes forwards");
         }
-        now = now.plus(by);
+        now = now.plus(duration);
     }
 }

@@ -22,8 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 
 /**
- * A peer that joins as an agent does and makes no interface: its keys are random, and no packet flows. It always asks
- * under the same request id with the same keys, so a second join with one token is a repeat of the first.
+ * A fake peer that joins like an agent, but has random keys and no WireGuard interface. It always uses the same request
+ * ID and keys, so a second join with the same token is a retry.
  */
 public final class TestPeer {
     private final NodeName name;
@@ -41,7 +41,7 @@ public final class TestPeer {
         return PublicKey.of(bytes);
     }
 
-    /** Returns the request that it sends to join, for an application that takes it by a way of its own. */
+    /** Returns this peer's join request, for applications that deliver it over their own transport. */
     public JoinRequest request(String token) {
         return new JoinRequest(
                 request,
@@ -54,7 +54,11 @@ public final class TestPeer {
                 certificateRequest);
     }
 
-    /** @throws io.wgfabric.api.RejectedException if it is refused */
+    /**
+     * Joins the fabric and returns the new node.
+     *
+     * @throws io.wgfabric.api.RejectedException if the join is rejected
+     */
     public Node join(EmbeddedFabric fabric, String token) {
         try {
             return fabric.admission()
@@ -68,8 +72,8 @@ public final class TestPeer {
     }
 
     /**
-     * Returns the configuration that it would set up now, verified as an agent does. Empty if it is no active node: it
-     * has not joined, waits for approval, is in quarantine or was removed.
+     * Returns this peer's current netmap, verified as an agent would. Empty if the peer has not joined or is pending,
+     * quarantined or removed.
      */
     public Optional<Netmap> netmap(EmbeddedFabric fabric) {
         FabricView view = fabric.fabric().view();

@@ -1,4 +1,4 @@
-/** Helps unit tests of applications that embed the library: a clock that they set, and peers without interfaces. */
+/** Test utilities for applications that embed the library: a fake clock and fake peers. */
 @NullMarked
 package io.wgfabric.test;
 

@@ -48,9 +48,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the library as an application meets it, in memory. */
+/** Tests the embedding API from an application's point of view, with an in-memory fabric. */
 @Timeout(120)
-class LibraryTest {
+class EmbeddingApiTest {
     private static final Actor SHOP = Actor.application("shop");
 
     private final TestClock clock = new TestClock();
@@ -61,65 +61,68 @@ class LibraryTest {
         fabric.close();
     }
 
-    private static RequestId fresh() {
+    private static RequestId newRequestId() {
         return new RequestId(UUID.randomUUID().toString());
     }
 
-    private static <T> T await(CompletionStage<T> answer) {
-        return answer.toCompletableFuture().join();
+    private static <T> T await(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
     }
 
-    private TokenIssuer.IssuedToken sell(String tenant) {
+    private TokenIssuer.IssuedToken issueToken(String tenant) {
         return await(fabric.tenant(tenant)
-                .issue(SHOP, fresh(), CreateTokenRequest.builder().unlimited().build()));
+                .issue(
+                        SHOP,
+                        newRequestId(),
+                        CreateTokenRequest.builder().unlimited().build()));
     }
 
     private Outcome submit(Command command) {
-        return await(fabric.fabric().submit(SHOP, fresh(), command));
+        return await(fabric.fabric().submit(SHOP, newRequestId(), command));
     }
 
-    private static Rejection.Reason refusal(TestPeer peer, EmbeddedFabric fabric, String token) {
+    private static Rejection.Reason rejectionReason(TestPeer peer, EmbeddedFabric fabric, String token) {
         return assertThrows(RejectedException.class, () -> peer.join(fabric, token))
                 .rejection()
                 .reason();
     }
 
     @Test
-    void aTokenOfYesterdayAdmitsNobody() {
-        String token = sell("acme").text();
+    void rejectsExpiredToken() {
+        String token = issueToken("acme").text();
         clock.advance(Duration.ofDays(1));
-        assertEquals(Rejection.Reason.TOKEN_EXPIRED, refusal(new TestPeer("box-1"), fabric, token));
+        assertEquals(Rejection.Reason.TOKEN_EXPIRED, rejectionReason(new TestPeer("box-1"), fabric, token));
     }
 
     @Test
-    void aTenantHearsOfNoOtherAndLetsInItsOwnAlone() {
-        String acme = sell("acme").text();
-        String globex = sell("globex").text();
-        TestPeer box = new TestPeer("acme-1");
-        Set<Prefix> own = Stream.of(box, new TestPeer("acme-2"))
+    void isolatesTenants() {
+        String acme = issueToken("acme").text();
+        String globex = issueToken("globex").text();
+        TestPeer first = new TestPeer("acme-1");
+        Set<Prefix> tenantAddresses = Stream.of(first, new TestPeer("acme-2"))
                 .map(peer -> peer.join(fabric, acme).addresses().get(0).toPrefix())
                 .collect(Collectors.toSet());
-        int before = Json.mapper()
-                .writeValueAsString(box.netmap(fabric).orElseThrow())
+        int sizeBefore = Json.mapper()
+                .writeValueAsString(first.netmap(fabric).orElseThrow())
                 .length();
         IntStream.range(0, 20).forEach(number -> new TestPeer("globex-" + number).join(fabric, globex));
 
-        Netmap netmap = box.netmap(fabric).orElseThrow();
-        String told = Json.mapper().writeValueAsString(netmap);
-        assertFalse(told.contains("globex"), told);
-        assertEquals(before, told.length());
+        Netmap netmap = first.netmap(fabric).orElseThrow();
+        String json = Json.mapper().writeValueAsString(netmap);
+        assertFalse(json.contains("globex"), json);
+        assertEquals(sizeBefore, json.length());
         List<FilterRule> filter =
                 Objects.requireNonNull(Objects.requireNonNull(netmap.spoke()).filter());
         assertEquals(
-                List.of(own),
+                List.of(tenantAddresses),
                 filter.stream().map(rule -> Set.copyOf(rule.from())).toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
         assertInstanceOf(Outcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshSettings.DEFAULT)));
     }
 
     @Test
-    void tenantsThatComeAtOnceAllGetTheirRule() {
-        IntStream.range(0, 40).parallel().forEach(number -> sell("t" + number % 20));
+    void concurrentlyCreatedTenantsEachGetOneRule() {
+        IntStream.range(0, 40).parallel().forEach(number -> issueToken("t" + number % 20));
         assertEquals(
                 20,
                 fabric.fabric()
@@ -132,12 +135,13 @@ class LibraryTest {
     }
 
     @Test
-    void theTokenOfATenantIsForItsPeersAlone() {
-        for (CreateTokenRequest.Builder wish : List.of(
+    void tenantTokenAdmitsOnlyItsOwnPeers() {
+        for (CreateTokenRequest.Builder builder : List.of(
                 CreateTokenRequest.builder().role(Role.MGMT),
                 CreateTokenRequest.builder().tags("tenant:globex"))) {
             assertThrows(
-                    IllegalArgumentException.class, () -> fabric.tenant("acme").issue(SHOP, fresh(), wish.build()));
+                    IllegalArgumentException.class,
+                    () -> fabric.tenant("acme").issue(SHOP, newRequestId(), builder.build()));
         }
         assertThrows(
                 IllegalArgumentException.class,
@@ -145,77 +149,81 @@ class LibraryTest {
     }
 
     @Test
-    void eventsFollowACursor() {
-        TokenIssuer.IssuedToken token = sell("acme");
+    void streamsEventsAfterCursor() {
+        TokenIssuer.IssuedToken token = issueToken("acme");
         ChangeBatch first = fabric.fabric().changesAfter(Cursor.START).join();
         assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
 
-        CompletableFuture<ChangeBatch> waiting =
+        CompletableFuture<ChangeBatch> pending =
                 fabric.fabric().changesAfter(Cursor.parse(first.next().toString()));
-        NodeId box = new TestPeer("box-1").join(fabric, token.text()).id();
+        NodeId nodeId = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
-                List.of(new Event.TokenUsed(token.token().id(), box), new Event.NodeJoined(box)),
-                waiting.join().events());
+                List.of(new Event.TokenUsed(token.token().id(), nodeId), new Event.NodeJoined(nodeId)),
+                pending.join().events());
 
-        submit(new Command.RenameNode(box, new NodeName("box-2")));
+        submit(new Command.RenameNode(nodeId, new NodeName("box-2")));
         submit(new Command.ReleaseNode(NodeId.of(7)));
-        submit(new Command.RemoveNode(box, "returned"));
-        ChangeBatch last = fabric.fabric().changesAfter(waiting.join().next()).join();
-        assertEquals(List.of(new Event.NodeChanged(box), new Event.NodeLeft(box)), last.events());
+        submit(new Command.RemoveNode(nodeId, "returned"));
+        ChangeBatch last = fabric.fabric().changesAfter(pending.join().next()).join();
+        assertEquals(List.of(new Event.NodeChanged(nodeId), new Event.NodeLeft(nodeId)), last.events());
 
-        CompletableFuture<ChangeBatch> never = fabric.fabric().changesAfter(last.next());
+        CompletableFuture<ChangeBatch> unresolved = fabric.fabric().changesAfter(last.next());
         fabric.close();
         assertInstanceOf(
                 UnavailableException.class,
-                assertThrows(CompletionException.class, never::join).getCause());
+                assertThrows(CompletionException.class, unresolved::join).getCause());
     }
 
     @Test
-    void aCursorThatIsTooOldSaysSo() {
+    void expiredCursorReportsMissedEvents() {
         IntStream.range(0, Limits.MAX_AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
         ChangeBatch changes = fabric.fabric().changesAfter(Cursor.START).join();
         assertTrue(changes.missed());
-        sell("acme");
+        issueToken("acme");
         assertEquals(
                 1, fabric.fabric().changesAfter(changes.next()).join().events().size());
     }
 
     @Test
-    void theApplicationsRightsRefuseAndFailClosed() {
-        TokenIssuer.IssuedToken unpaid = sell("unpaid");
-        String paid = sell("paid").text();
+    void authorizerDeniesAndFailsClosed() {
+        TokenIssuer.IssuedToken unpaid = issueToken("unpaid");
+        String paid = issueToken("paid").text();
         fabric.setAuthorizer(attempt -> attempt.action().equals("remove-node")
                 ? CompletableFuture.failedFuture(new IOException("the database is gone"))
                 : CompletableFuture.completedFuture(!attempt.tags().contains("tenant:unpaid")));
 
-        assertEquals(Rejection.Reason.NOT_ALLOWED, refusal(new TestPeer("box-1"), fabric, unpaid.text()));
-        assertThrows(CompletionException.class, () -> sell("unpaid"));
-        NodeId box = new TestPeer("box-2").join(fabric, paid).id();
-        Throwable failure = assertThrows(CompletionException.class, () -> submit(new Command.RemoveNode(box, "no")))
+        assertEquals(Rejection.Reason.NOT_ALLOWED, rejectionReason(new TestPeer("box-1"), fabric, unpaid.text()));
+        assertThrows(CompletionException.class, () -> issueToken("unpaid"));
+        NodeId nodeId = new TestPeer("box-2").join(fabric, paid).id();
+        Throwable failure = assertThrows(CompletionException.class, () -> submit(new Command.RemoveNode(nodeId, "no")))
                 .getCause();
         assertFalse(assertInstanceOf(UnavailableException.class, failure).isInDoubt());
         assertEquals(
-                List.of(box),
+                List.of(nodeId),
                 fabric.fabric().view().nodes().stream().map(Node::id).toList());
         assertTrue(fabric.rejections().pendingCount() > 0);
 
-        Actor namesake = Actor.application(box.text());
+        Actor sameNameActor = Actor.application(nodeId.text());
         assertThrows(
                 CompletionException.class,
-                () -> await(fabric.fabric().submit(namesake, fresh(), new Command.RemoveNode(box, "no"))));
+                () -> await(
+                        fabric.fabric().submit(sameNameActor, newRequestId(), new Command.RemoveNode(nodeId, "no"))));
     }
 
-    /** Each signature is made or checked at a time, so the threads that ask the clock are those that do the work. */
+    /** Signing and verifying both read the clock, so the threads that read it are the ones doing the work. */
     @Test
-    void aJoinDoesNoWorkOnTheCallersThread() {
+    void joinDoesNoWorkOnCallerThread() {
         Set<Thread> workers = ConcurrentHashMap.newKeySet();
-        InstantSource watched = () -> {
+        InstantSource recordingClock = () -> {
             workers.add(Thread.currentThread());
             return clock.instant();
         };
-        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), watched)) {
+        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), recordingClock)) {
             String token = await(other.tokens()
-                            .issue(SHOP, fresh(), CreateTokenRequest.builder().build()))
+                            .issue(
+                                    SHOP,
+                                    newRequestId(),
+                                    CreateTokenRequest.builder().build()))
                     .text();
             workers.clear();
             new TestPeer("box-1").join(other, token);
