@@ -42,80 +42,86 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager inside an application. It is all that {@code fabric server} is, but the application's HTTP server serves it:
- * mount {@link #handler} there, with {@link #tls}.
+ * A manager that runs inside an application. It has all features of {@code fabric server}, but uses the application's
+ * HTTP server: mount {@link #handler} there and configure the server with {@link #tls}.
  *
- * <p>All members are started alike, in any order. One that has data goes on with them. One without asks the others: it
- * joins their cluster, also in the place of itself if its disk was lost, and only if all of them say that they have none
- * does the first of them found one. Whatever is in the way, it waits and tries again; {@link #status} says why.
+ * <p>All members start with the same configuration, in any order. A member that has data resumes from it. A member
+ * without data queries the others and joins their cluster, replacing its previous identity if it has lost its disk.
+ * Only if all members report that they have no cluster does the first member bootstrap one. Startup failures are
+ * retried indefinitely, and {@link #status} reports the cause.
  *
  * <p>Thread-safe.
  */
 public final class EmbeddedManager implements AutoCloseable {
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
     private static final Logger LOGGER = System.getLogger(EmbeddedManager.class.getName());
 
-    /** The phases of a manager's life. */
+    /** The lifecycle phase of an embedded manager. */
     public enum Phase {
-        /** It waits for other members, or for something that it needs on this machine. */
+        /** The manager is waiting for other members or for a local resource. */
         STARTING,
-        /** It serves, and the cluster can decide. */
+        /** The manager is serving requests and the cluster has a leader. */
         READY,
-        /** It serves reads, and knows no leader: an election is under way, or a majority is missing. */
+        /** The manager serves reads but has no leader, because an election is in progress or quorum is lost. */
         NO_LEADER,
-        /** It was closed, was removed from the cluster, or its disk has failed. It does not start again. */
+        /** The manager was closed, was removed from the cluster, or had a disk failure. This phase is final. */
         STOPPED
     }
 
-    /** @param detail one line for people: what it waits for, or why it has stopped */
+    /**
+     * The current status of an embedded manager.
+     *
+     * @param detail a human-readable line that explains what the manager is waiting for or why it stopped
+     */
     public record Status(Phase phase, String detail) {}
 
-    private final Path data;
+    private final Path dataDirectory;
     private final Settings settings;
     private final HostPort self;
     private final List<HostPort> members;
     private final List<Prefix> pools;
-    private final @Nullable Authorizer rights;
-    private final Discovery discovery;
+    private final @Nullable Authorizer authorizer;
+    private final ClusterDiscovery discovery;
     private final ServerTls tls;
-    private final Thread thread = new Thread(this::live, "fabric-manager");
+    private final Thread thread = new Thread(this::run, "fabric-manager");
     private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
 
     private volatile Status status = new Status(Phase.STARTING, "it looks at its folder");
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
-    /** Whether this member has no cluster, and is not about to found or join one. */
-    private volatile boolean empty;
+    /** Whether this member has no cluster and is not currently bootstrapping or joining one. */
+    private volatile boolean uninitialized;
 
     private volatile boolean closed;
 
     private EmbeddedManager(Builder builder, HostPort self) {
         this.self = self;
-        data = builder.data;
+        dataDirectory = builder.dataDirectory;
         members = builder.members;
         pools = builder.pools;
-        rights = builder.rights;
+        authorizer = builder.authorizer;
         settings = builder.settings(self);
-        discovery = new Discovery(builder.secret);
+        discovery = new ClusterDiscovery(builder.secret);
         tls = new ServerTls(self.host(), builder.certificate);
     }
 
     /**
-     * Begins the settings of a manager.
+     * Returns a builder for an embedded manager.
      *
-     * @param data its folder, which is made with mode 0700 if it is missing; one process uses it at a time
-     * @param members {@code HOST} or {@code HOST:PORT} (7443 if left out) of the HTTPS servers of all 1 to 9 members, this
-     *     one among them, as agents and the other members reach them
-     * @param secret at least 32 random characters, the same for all members. Whoever has it can become a manager
-     * @throws IllegalArgumentException if one of these is not so
+     * @param dataDirectory the data directory, created with mode 0700 if missing. Only one process can use it at a time
+     * @param members {@code HOST} or {@code HOST:PORT} (default port 7443) of the HTTPS servers of all 1 to 9 members,
+     *     including this one, as reachable by agents and other members
+     * @param secret a shared secret of at least 32 random characters, identical on all members. Anyone who knows it can
+     *     join as a manager
+     * @throws IllegalArgumentException if an argument is invalid
      */
-    public static Builder builder(Path data, List<String> members, String secret) {
-        return new Builder(data, members, secret);
+    public static Builder builder(Path dataDirectory, List<String> members, String secret) {
+        return new Builder(dataDirectory, members, secret);
     }
 
-    /** Returns the handler to mount at {@value Handler#API}. It answers 503 until the manager serves. */
+    /** Returns the HTTP handler to mount at {@value Handler#API}. It responds with 503 until the manager is ready. */
     public Handler handler() {
         return this::handle;
     }
@@ -124,41 +130,47 @@ public final class EmbeddedManager implements AutoCloseable {
         return tls;
     }
 
-    /** Returns the address at which the application's server is to listen. */
+    /** Returns the address on which the application's server must listen. */
     public InetSocketAddress address() {
         return new InetSocketAddress(settings.bind(), settings.port());
     }
 
-    /** Completes once this manager serves for the first time; fails with {@link UnavailableException} if it is closed before. */
+    /**
+     * Returns a future that completes when this manager first becomes ready. It fails with {@link UnavailableException}
+     * if the manager is closed before that.
+     */
     public CompletableFuture<EmbeddedFabric> ready() {
         return ready.copy();
     }
 
     /**
-     * Returns the fabric, which is closed with this manager.
+     * Returns the embedded fabric, which is closed together with this manager.
      *
-     * @throws UnavailableException while it starts, and once it has stopped
+     * @throws UnavailableException if the manager is starting or has stopped
      */
     public EmbeddedFabric fabric() {
-        Status now = status;
-        EmbeddedFabric open = fabric;
-        if (open == null || now.phase() != Phase.READY) {
-            throw new UnavailableException("this manager does not serve: " + now.detail(), false, null);
+        Status current = status;
+        EmbeddedFabric currentFabric = fabric;
+        if (currentFabric == null || current.phase() != Phase.READY) {
+            throw new UnavailableException("this manager does not serve: " + current.detail(), false, null);
         }
-        return open;
+        return currentFabric;
     }
 
     public Status status() {
-        Status now = status;
-        RestService serving = service;
-        return now.phase() == Phase.READY
-                        && serving != null
-                        && serving.core().fabric().log().status().leader() == null
+        Status current = status;
+        RestService currentService = service;
+        return current.phase() == Phase.READY
+                        && currentService != null
+                        && currentService.core().fabric().log().status().leader() == null
                 ? new Status(Phase.NO_LEADER, "it knows no leader; a majority of the members has to run")
-                : now;
+                : current;
     }
 
-    /** Hands leadership over, and returns once the folder and the ports are free. Idempotent. */
+    /**
+     * Stops the manager, transferring leadership, and waits until the data directory and ports are released.
+     * Idempotent.
+     */
     @Override
     public void close() {
         closed = true;
@@ -171,56 +183,59 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private CompletionStage<Response> handle(Request request) {
-        RestService serving = service;
-        boolean discovers = request.method().equals("POST") && request.path().equals(Discovery.PATH);
-        if (serving != null) {
-            return discovers ? discovery.answer(request.body(), serving.core()) : serving.handle(request);
+        RestService currentService = service;
+        boolean isDiscovery = request.method().equals("POST") && request.path().equals(ClusterDiscovery.PATH);
+        if (currentService != null) {
+            return isDiscovery
+                    ? discovery.handle(request.body(), currentService.core())
+                    : currentService.handle(request);
         }
-        return discovers && empty
-                ? discovery.answer(request.body(), names())
+        return isDiscovery && uninitialized
+                ? discovery.handle(request.body(), memberAddresses())
                 : CompletableFuture.completedFuture(Problem.ofHttp(503).response());
     }
 
-    private List<String> names() {
+    private List<String> memberAddresses() {
         return members.stream().map(HostPort::toString).toList();
     }
 
-    private void live() {
-        String end = "its thread has failed";
-        try (FabricServer server = openPatiently()) {
-            tell(
+    private void run() {
+        String stopReason = "its thread has failed";
+        try (FabricServer server = openWithRetry()) {
+            updateStatus(
                     Phase.READY,
                     "it serves cluster "
                             + server.fabric().view().cluster().orElseThrow().id());
-            // What the application chains to this may block, or close this manager.
+            // Complete asynchronously, because the application's callbacks may block or close this manager.
             var unused = ready.completeAsync(() -> Objects.requireNonNull(fabric));
-            end = server.awaitStop()
+            stopReason = server.awaitStop()
                     ? "it was removed from the cluster"
                     : "its replica has stopped: " + server.haltedBy();
         } catch (InterruptedException e) {
-            end = "it was closed";
+            stopReason = "it was closed";
         } finally {
-            tell(Phase.STOPPED, end);
-            ready.completeExceptionally(new UnavailableException("this manager does not serve: " + end, false, null));
+            updateStatus(Phase.STOPPED, stopReason);
+            ready.completeExceptionally(
+                    new UnavailableException("this manager does not serve: " + stopReason, false, null));
         }
     }
 
-    private FabricServer openPatiently() throws InterruptedException {
+    private FabricServer openWithRetry() throws InterruptedException {
         Environment environment = new Environment(
-                new Mount(),
+                new EmbeddedFrontend(),
                 LogOpener::jgroups,
                 new AgentMesh(),
                 InstantSource.system(),
-                line -> tell(Phase.STARTING, line));
-        long pause = FIRST_PAUSE.toMillis();
+                line -> updateStatus(Phase.STARTING, line));
+        long backoffMillis = INITIAL_BACKOFF.toMillis();
         while (!closed) {
             try {
                 return open(environment);
             } catch (IOException | RuntimeException e) {
                 if (!closed) {
-                    tell(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
-                    Thread.sleep(pause);
-                    pause = Math.min(2 * pause, LONGEST_PAUSE.toMillis());
+                    updateStatus(Phase.STARTING, Objects.toString(e.getMessage(), e.toString()));
+                    Thread.sleep(backoffMillis);
+                    backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF.toMillis());
                 }
             }
         }
@@ -228,54 +243,54 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private FabricServer open(Environment environment) throws IOException {
-        List<HostPort> others =
+        List<HostPort> otherMembers =
                 members.stream().filter(member -> !member.equals(self)).toList();
-        if (FabricServer.exists(data)) {
-            return FabricServer.run(data, settings, others, environment);
+        if (FabricServer.exists(dataDirectory)) {
+            return FabricServer.run(dataDirectory, settings, otherMembers, environment);
         }
-        FabricServer.clear(data);
-        setEmpty(true);
-        List<String> obstacles = new ArrayList<>();
-        for (HostPort other : others) {
-            Discovery.Answer answer;
+        FabricServer.clear(dataDirectory);
+        setUninitialized(true);
+        List<String> problems = new ArrayList<>();
+        for (HostPort otherMember : otherMembers) {
+            ClusterDiscovery.DiscoveryResponse response;
             try {
-                answer = discovery.ask(other, settings.name(), self);
+                response = discovery.query(otherMember, settings.name(), self);
             } catch (IOException e) {
-                obstacles.add(String.valueOf(e.getMessage()));
+                problems.add(String.valueOf(e.getMessage()));
                 continue;
             }
-            if (answer.token() != null) {
-                setEmpty(false);
-                return FabricServer.join(data, settings, answer.token(), List.of(other), environment);
+            if (response.token() != null) {
+                setUninitialized(false);
+                return FabricServer.join(dataDirectory, settings, response.token(), List.of(otherMember), environment);
             }
-            if (!names().equals(answer.members())) {
-                obstacles.add(other + " has another list of members: give all the same one");
+            if (!memberAddresses().equals(response.members())) {
+                problems.add(otherMember + " has another list of members: give all the same one");
             }
         }
-        if (obstacles.isEmpty() && self.equals(members.get(0))) {
-            setEmpty(false);
-            return FabricServer.init(data, settings, pools, environment);
+        if (problems.isEmpty() && self.equals(members.get(0))) {
+            setUninitialized(false);
+            return FabricServer.init(dataDirectory, settings, pools, environment);
         }
         throw new IOException(
-                obstacles.isEmpty()
+                problems.isEmpty()
                         ? "waiting for " + members.get(0) + " to found the cluster"
                         : "waiting for a member that has a cluster, or for all to say that they have none; "
-                                + String.join("; ", obstacles));
+                                + String.join("; ", problems));
     }
 
-    private void setEmpty(boolean now) {
-        empty = now;
-        if (now) {
-            tls.showPlaceholder();
+    private void setUninitialized(boolean value) {
+        uninitialized = value;
+        if (value) {
+            tls.usePlaceholder();
         } else {
-            tls.show(null);
+            tls.setCertificate(null);
         }
     }
 
-    private void tell(Phase phase, String detail) {
-        Status now = new Status(phase, detail);
-        if (!now.equals(status)) {
-            status = now;
+    private void updateStatus(Phase phase, String detail) {
+        Status newStatus = new Status(phase, detail);
+        if (!newStatus.equals(status)) {
+            status = newStatus;
             LOGGER.log(
                     phase == Phase.STOPPED && !closed ? Level.ERROR : Level.INFO,
                     "manager {0}: {1}",
@@ -284,37 +299,40 @@ public final class EmbeddedManager implements AutoCloseable {
         }
     }
 
-    /** The application's server listens already, so to serve is to let the handler and TLS know. */
-    private final class Mount implements Front {
+    /** Frontend for the application's server, which is already listening and only needs the service and certificate. */
+    private final class EmbeddedFrontend implements Front {
         @Override
         public void check(Settings unused) {
-            // The port is the application's.
+            // The application owns the port.
         }
 
         @Override
         public AutoCloseable serve(
-                RestService rest, ReloadableKeyManager keys, X509ExtendedTrustManager trust, Settings unused) {
-            Core core = rest.core();
-            EmbeddedFabric parts = new EmbeddedFabric(
-                    core.fabric(), core.keyring(), core.netmaps(), core.refusals(), core.admission());
-            if (rights != null) {
-                parts.setAuthorizer(rights);
+                RestService restService,
+                ReloadableKeyManager keyManager,
+                X509ExtendedTrustManager trust,
+                Settings unused) {
+            Core context = restService.core();
+            EmbeddedFabric embedded = new EmbeddedFabric(
+                    context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
+            if (authorizer != null) {
+                embedded.setAuthorizer(authorizer);
             }
-            fabric = parts;
-            service = rest;
-            tls.show(keys);
+            fabric = embedded;
+            service = restService;
+            tls.setCertificate(keyManager);
             return () -> {
-                tls.show(null);
+                tls.setCertificate(null);
                 service = null;
             };
         }
     }
 
-    /** The settings of a manager. Not thread-safe. */
+    /** Builder for an {@link EmbeddedManager}. Not thread-safe. */
     public static final class Builder {
-        private static final int SHORTEST_SECRET = 32;
+        private static final int MIN_SECRET_LENGTH = 32;
 
-        private final Path data;
+        private final Path dataDirectory;
         private final List<HostPort> members;
         private final String secret;
         private List<Prefix> pools = List.of(Prefix.parse("10.120.0.0/16"));
@@ -323,11 +341,11 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable InetSocketAddress bind;
         private int replicationPort = Settings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
-        private @Nullable Authorizer rights;
+        private @Nullable Authorizer authorizer;
         private @Nullable X509ExtendedKeyManager certificate;
 
-        private Builder(Path data, List<String> members, String secret) {
-            this.data = data;
+        private Builder(Path dataDirectory, List<String> members, String secret) {
+            this.dataDirectory = dataDirectory;
             this.members = members.stream()
                     .map(Builder::parse)
                     .distinct()
@@ -338,8 +356,8 @@ public final class EmbeddedManager implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "a cluster has 1 to " + Limits.MAX_MANAGERS + " members; name all of them");
             }
-            if (secret.length() < SHORTEST_SECRET) {
-                throw new IllegalArgumentException("the secret has at least " + SHORTEST_SECRET
+            if (secret.length() < MIN_SECRET_LENGTH) {
+                throw new IllegalArgumentException("the secret has at least " + MIN_SECRET_LENGTH
                         + " characters; make one with: openssl rand -hex 32");
             }
         }
@@ -348,74 +366,74 @@ public final class EmbeddedManager implements AutoCloseable {
             return HostPort.parse(member.strip(), Settings.DEFAULT_PORT);
         }
 
-        /** Says which of the members this is. Without it, it is the one whose address this machine has. */
+        /** Sets which entry of the member list is this process. Defaults to the member with a local address. */
         public Builder self(String member) {
             self = parse(member);
             return this;
         }
 
-        /** Sets its name among the nodes, which it keeps for ever. Without it, the name is made from its host and port. */
+        /** Sets the node name, which cannot be changed later. Defaults to a name derived from the host and port. */
         public Builder name(String label) {
             name = new NodeName(label);
             return this;
         }
 
-        /** Sets the address pools of a cluster that is founded; 10.120.0.0/16 unless told otherwise. */
+        /** Sets the address pools used when bootstrapping a new cluster. Defaults to 10.120.0.0/16. */
         public Builder pools(List<Prefix> prefixes) {
             pools = List.copyOf(prefixes);
             return this;
         }
 
-        /** Sets where the application's server listens, if that is not on all interfaces at the member's port. */
+        /** Sets the listen address of the application's server. Defaults to all interfaces and the member's port. */
         public Builder bind(InetSocketAddress address) {
             bind = address;
             return this;
         }
 
-        /** Sets the TCP port at which this member replicates with the others; 7800 unless told otherwise. */
+        /** Sets the TCP port for replication between members. Defaults to 7800. */
         public Builder replicationPort(int port) {
             replicationPort = port;
             return this;
         }
 
         /**
-         * Gives this manager a WireGuard interface, so that it is a hub and a relay for the nodes. That needs {@code
-         * CAP_NET_ADMIN}, the programs that an agent needs, and the UDP ports 51820, 51821 and 3478.
+         * Enables a WireGuard interface on this manager, so that it acts as a hub and relay for the nodes. Requires
+         * {@code CAP_NET_ADMIN}, the same programs as an agent, and UDP ports 51820, 51821 and 3478.
          */
         public Builder tunnel() {
             tunnel = true;
             return this;
         }
 
-        /** Sets the application's rights; give all members the same, since each asks its own. */
-        public Builder rights(Authorizer application) {
-            rights = application;
+        /** Sets the application's authorizer. Use the same one on all members, because each member consults its own. */
+        public Builder authorizer(Authorizer applicationAuthorizer) {
+            authorizer = applicationAuthorizer;
             return this;
         }
 
         /**
-         * Lets the application's own certificate share the port. Clients get it if they ask for any other host name than
-         * this member's, so the member needs a name of its own, or an IP address.
+         * Sets the application's own TLS certificate, served on the same port. Clients receive it when they request (by
+         * SNI) any host name other than this member's, so the member needs a dedicated host name or an IP address.
          */
-        public Builder certificate(X509ExtendedKeyManager application) {
-            certificate = application;
+        public Builder certificate(X509ExtendedKeyManager keyManager) {
+            certificate = keyManager;
             return this;
         }
 
         /**
-         * Starts the manager on a thread of its own, and returns at once.
+         * Starts the manager on a background thread and returns immediately.
          *
-         * @throws IllegalArgumentException if it is not clear which of the members this is, or a port is out of range
+         * @throws IllegalArgumentException if the local member cannot be determined, or a port is out of range
          */
         public EmbeddedManager start() {
-            List<HostPort> own = members.stream()
+            List<HostPort> matches = members.stream()
                     .filter(member -> self == null ? members.size() == 1 || isLocal(member) : member.equals(self))
                     .toList();
-            if (own.size() != 1) {
+            if (matches.size() != 1) {
                 throw new IllegalArgumentException(
                         "it is not clear which of " + members + " this process is; name it with self(…)");
             }
-            EmbeddedManager manager = new EmbeddedManager(this, own.get(0));
+            EmbeddedManager manager = new EmbeddedManager(this, matches.get(0));
             manager.thread.setDaemon(true);
             manager.thread.start();
             return manager;
@@ -430,12 +448,12 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         private Settings settings(HostPort member) {
-            // A member on a loopback address is for this machine alone, and others like it run beside it.
+            // A member with a loopback address binds only that address, so that several can run on one machine.
             String host = bind != null
                     ? bind.getHostString()
                     : member.host().startsWith("127.") ? member.host() : Settings.DEFAULT_BIND;
             return new Settings(
-                    name != null ? name.text() : nameOf(member),
+                    name != null ? name.text() : defaultName(member),
                     member.host(),
                     member.port(),
                     host,
@@ -448,13 +466,15 @@ public final class EmbeddedManager implements AutoCloseable {
                     tunnel);
         }
 
-        /** Two long hosts with the same beginning still differ in their hashes. */
-        private static String nameOf(HostPort member) {
-            String place = member.port() == Settings.DEFAULT_PORT ? member.host() : member.toString();
-            String label = ("m-" + place.toLowerCase(Locale.ROOT))
+        /**
+         * Derives a node name from the member's address. Long names are truncated and end in a hash to stay distinct.
+         */
+        private static String defaultName(HostPort member) {
+            String address = member.port() == Settings.DEFAULT_PORT ? member.host() : member.toString();
+            String label = ("m-" + address.toLowerCase(Locale.ROOT))
                     .replaceAll("[^a-z0-9]+", "-")
                     .replaceFirst("-$", "");
-            return label.length() <= 63 ? label : label.substring(0, 54) + Integer.toHexString(place.hashCode());
+            return label.length() <= 63 ? label : label.substring(0, 54) + Integer.toHexString(address.hashCode());
         }
     }
 }

@@ -24,101 +24,107 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS for the server in which a manager is mounted. The fabric issues and renews the certificate, and the next
- * handshake shows it, so the server is set up once. The server must speak TLS 1.3, and ask clients for a certificate
- * without demanding one: nodes show theirs, newcomers have none. Any certificate passes the handshake, and the handler
- * judges it, so it proves nothing to the application's own routes. Thread-safe.
+ * TLS configuration for the HTTP server in which a manager is mounted. The cluster issues and renews the certificate,
+ * and new handshakes pick it up, so the server is configured only once.
+ *
+ * <p>The server must use TLS 1.3 and must request, but not require, a client certificate: joined nodes present one,
+ * joining nodes do not. The handshake accepts any client certificate and leaves verification to the handler, so the
+ * application's own routes must not treat it as authentication. Thread-safe.
  */
 public final class ServerTls {
     private static final String ALIAS = "wgfabric";
 
     private final String host;
-    private final @Nullable X509ExtendedKeyManager application;
+    private final @Nullable X509ExtendedKeyManager applicationKeyManager;
     private final ReloadableKeyManager placeholder;
-    private final X509ExtendedKeyManager keys = new Chooser();
-    private final X509ExtendedTrustManager trust;
+    private final X509ExtendedKeyManager keyManager = new SniKeyManager();
+    private final X509ExtendedTrustManager trustManager;
     private final SSLContext context;
-    private volatile @Nullable ReloadableKeyManager shown;
+    private volatile @Nullable ReloadableKeyManager activeCertificate;
 
-    ServerTls(String host, @Nullable X509ExtendedKeyManager application) {
+    ServerTls(String host, @Nullable X509ExtendedKeyManager applicationKeyManager) {
         this.host = host;
-        this.application = application;
-        KeyPair pair = KeyPairs.generateP256();
-        X509Certificate own = CertificateAuthority.create(ClusterId.of(0), pair, Instant.now())
+        this.applicationKeyManager = applicationKeyManager;
+        KeyPair keyPair = KeyPairs.generateP256();
+        X509Certificate placeholderCa = CertificateAuthority.create(ClusterId.of(0), keyPair, Instant.now())
                 .certificate();
-        placeholder = new ReloadableKeyManager(pair.getPrivate(), own, TrustBundle.of(own));
-        // No browser has a certificate of this authority, so none asks its user to choose one.
-        trust = new OpenTrust(own);
-        context = TlsContexts.context(keys, trust);
+        placeholder = new ReloadableKeyManager(keyPair.getPrivate(), placeholderCa, TrustBundle.of(placeholderCa));
+        // No browser has a certificate from this CA, so none prompts its user to select one.
+        trustManager = new OpenTrust(placeholderCa);
+        context = TlsContexts.context(keyManager, trustManager);
     }
 
-    /** Returns a context of {@link #keyManager} and {@link #trustManager}. */
+    /** Returns an SSL context that uses {@link #keyManager} and {@link #trustManager}. */
     public SSLContext context() {
         return context;
     }
 
     public X509ExtendedKeyManager keyManager() {
-        return keys;
+        return keyManager;
     }
 
     public X509ExtendedTrustManager trustManager() {
-        return trust;
+        return trustManager;
     }
 
-    /** @param certificate null to let no handshake of the fabric succeed */
-    void show(@Nullable ReloadableKeyManager certificate) {
-        shown = certificate;
+    /**
+     * Sets the certificate for new handshakes.
+     *
+     * @param certificate null to fail all handshakes for the manager's host
+     */
+    void setCertificate(@Nullable ReloadableKeyManager certificate) {
+        activeCertificate = certificate;
     }
 
-    /** Shows a certificate that nobody believes, which is enough for {@link Discovery}. */
-    void showPlaceholder() {
-        shown = placeholder;
+    /** Presents an untrusted self-signed certificate, which is sufficient for {@link ClusterDiscovery}. */
+    void usePlaceholder() {
+        activeCertificate = placeholder;
     }
 
-    /** Returns whether a client asks for another host than the fabric's (RFC 6066 section 3). */
+    /** Returns whether the client's SNI names a host other than the manager's (RFC 6066 section 3). */
     private boolean isForApplication(@Nullable SSLSession handshake) {
         return handshake instanceof ExtendedSSLSession session
                 && session.getRequestedServerNames().stream()
-                        .anyMatch(name -> name instanceof SNIHostName asked
-                                && !asked.getAsciiName().equalsIgnoreCase(host));
+                        .anyMatch(name -> name instanceof SNIHostName hostName
+                                && !hostName.getAsciiName().equalsIgnoreCase(host));
     }
 
-    private final class Chooser extends X509ExtendedKeyManager {
-        private @Nullable String own(String keyType) {
-            return shown != null && keyType.equals("EC") ? ALIAS : null;
+    private final class SniKeyManager extends X509ExtendedKeyManager {
+        private @Nullable String fabricAlias(String keyType) {
+            return activeCertificate != null && keyType.equals("EC") ? ALIAS : null;
         }
 
-        private @Nullable X509ExtendedKeyManager holderOf(String alias) {
-            return ALIAS.equals(alias) ? shown : application;
+        private @Nullable X509ExtendedKeyManager delegateFor(String alias) {
+            return ALIAS.equals(alias) ? activeCertificate : applicationKeyManager;
         }
 
         @Override
         public @Nullable String chooseEngineServerAlias(
                 String keyType, Principal[] issuers, @Nullable SSLEngine engine) {
-            return application != null && engine != null && isForApplication(engine.getHandshakeSession())
-                    ? application.chooseEngineServerAlias(keyType, issuers, engine)
-                    : own(keyType);
+            return applicationKeyManager != null && engine != null && isForApplication(engine.getHandshakeSession())
+                    ? applicationKeyManager.chooseEngineServerAlias(keyType, issuers, engine)
+                    : fabricAlias(keyType);
         }
 
         @Override
         public @Nullable String chooseServerAlias(String keyType, Principal[] issuers, Socket socket) {
-            return application != null
-                            && socket instanceof SSLSocket secure
-                            && isForApplication(secure.getHandshakeSession())
-                    ? application.chooseServerAlias(keyType, issuers, socket)
-                    : own(keyType);
+            return applicationKeyManager != null
+                            && socket instanceof SSLSocket sslSocket
+                            && isForApplication(sslSocket.getHandshakeSession())
+                    ? applicationKeyManager.chooseServerAlias(keyType, issuers, socket)
+                    : fabricAlias(keyType);
         }
 
         @Override
         public X509Certificate @Nullable [] getCertificateChain(String alias) {
-            X509ExtendedKeyManager holder = holderOf(alias);
-            return holder == null ? null : holder.getCertificateChain(alias);
+            X509ExtendedKeyManager delegate = delegateFor(alias);
+            return delegate == null ? null : delegate.getCertificateChain(alias);
         }
 
         @Override
         public @Nullable PrivateKey getPrivateKey(String alias) {
-            X509ExtendedKeyManager holder = holderOf(alias);
-            return holder == null ? null : holder.getPrivateKey(alias);
+            X509ExtendedKeyManager delegate = delegateFor(alias);
+            return delegate == null ? null : delegate.getPrivateKey(alias);
         }
 
         @Override

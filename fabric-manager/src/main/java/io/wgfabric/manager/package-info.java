@@ -1,4 +1,4 @@
-/** A manager inside an application. */
+/** Public API for embedding a manager in an application. */
 @NullMarked
 package io.wgfabric.manager;
 

@@ -49,29 +49,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members on loopback addresses, each in a server of the JDK, start in whatever state the others are. */
+/** Tests the startup of embedded managers, each mounted in a JDK HTTPS server on its own loopback address. */
 @Timeout(180)
 class EmbeddedManagerTest {
     private static final String SECRET = "0123456789abcdef".repeat(2);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** Each run has addresses of its own, so that several may run at once. */
+    /** A random loopback subnet, so that test runs can execute in parallel. */
     private final String network = "127.78." + ThreadLocalRandom.current().nextInt(256) + ".";
 
-    private final List<String> all = List.of(network + 1, network + 2, network + 3);
+    private final List<String> allMembers = List.of(network + 1, network + 2, network + 3);
     private final Map<EmbeddedManager, HttpsServer> running = new HashMap<>();
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
-    private Path folder;
+    private Path directory;
 
-    private EmbeddedManager.Builder member(int number, String disk, List<String> members, String secret) {
-        return EmbeddedManager.builder(folder.resolve(disk + number), members, secret)
+    private EmbeddedManager.Builder member(int number, String directoryPrefix, List<String> members, String secret) {
+        return EmbeddedManager.builder(directory.resolve(directoryPrefix + number), members, secret)
                 .self(network + number);
     }
 
     private EmbeddedManager start(int number) throws IOException {
-        return start(member(number, "disk", all, SECRET));
+        return start(member(number, "disk", allMembers, SECRET));
     }
 
     private EmbeddedManager start(EmbeddedManager.Builder builder) throws IOException {
@@ -95,8 +95,8 @@ class EmbeddedManagerTest {
         List.copyOf(running.keySet()).forEach(this::stop);
     }
 
-    private static void awaitWord(EmbeddedManager manager, String word) {
-        await().atMost(PATIENCE).until(() -> manager.status().detail(), detail -> detail.contains(word));
+    private static void awaitStartingDetail(EmbeddedManager manager, String expectedText) {
+        await().atMost(TIMEOUT).until(() -> manager.status().detail(), detail -> detail.contains(expectedText));
         assertEquals(Phase.STARTING, manager.status().phase());
         assertThrows(UnavailableException.class, manager::fabric);
     }
@@ -107,10 +107,10 @@ class EmbeddedManagerTest {
 
     @Test
     @Tag("integration")
-    void oneClusterComesOfAnyOrderARestartOfAllAndALostDisk() throws IOException {
+    void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);
-        awaitWord(first, "none; " + network + "2:7443 does not answer");
+        awaitStartingDetail(first, "none; " + network + "2:7443 does not answer");
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));
@@ -120,63 +120,67 @@ class EmbeddedManagerTest {
         assertEquals(Phase.STOPPED, first.status().phase());
 
         third = start(3);
-        awaitWord(third, "waiting for a majority");
+        awaitStartingDetail(third, "waiting for a majority");
         stop(third);
         third = start(3);
-        awaitWord(third, "waiting for a majority");
-        // The member that founded has lost its disk, and must not found again.
-        first = start(member(1, "new-disk", all, SECRET));
-        awaitWord(first, "does not answer");
+        awaitStartingDetail(third, "waiting for a majority");
+        // The member that bootstrapped the cluster has lost its disk and must not bootstrap a second one.
+        first = start(member(1, "new-disk", allMembers, SECRET));
+        awaitStartingDetail(first, "does not answer");
         second = start(2);
         assertEquals(
                 List.of(cluster, cluster, cluster), List.of(clusterOf(first), clusterOf(second), clusterOf(third)));
         assertEquals(3, first.fabric().fabric().view().managers().size());
-        List<Event> since = first.fabric().fabric().changesAfter(cursor).join().events();
-        assertEquals(1, since.stream().filter(Event.NodeLeft.class::isInstance).count(), since::toString);
+        List<Event> events = first.fabric().fabric().changesAfter(cursor).join().events();
+        assertEquals(1, events.stream().filter(Event.NodeLeft.class::isInstance).count(), events::toString);
 
         stop(second);
         stop(third);
-        EmbeddedManager alone = first;
-        await().atMost(PATIENCE).until(() -> alone.status().phase() == Phase.NO_LEADER);
+        EmbeddedManager survivor = first;
+        await().atMost(TIMEOUT).until(() -> survivor.status().phase() == Phase.NO_LEADER);
     }
 
     @Test
-    void membersThatDisagreeFoundNothingAndSayWhy() throws IOException {
+    void mismatchedMembersDoNotBootstrapAndReportCause() throws IOException {
         EmbeddedManager first = start(1);
-        start(member(2, "disk", all, "another secret".repeat(3)));
+        start(member(2, "disk", allMembers, "another secret".repeat(3)));
         start(member(3, "disk", List.of(network + 1, network + 3), SECRET));
-        awaitWord(first, "2:7443 says: it has another secret");
-        awaitWord(first, "3:7443 has another list of members");
+        awaitStartingDetail(first, "2:7443 says: it has another secret");
+        awaitStartingDetail(first, "3:7443 has another list of members");
         stop(first);
         assertInstanceOf(
                 UnavailableException.class,
                 assertThrows(CompletionException.class, first.ready()::join).getCause());
-        assertFalse(Files.exists(folder.resolve("disk1")), "nothing is left behind");
+        assertFalse(Files.exists(directory.resolve("disk1")), "nothing is left behind");
     }
 
     @Test
-    void theApplicationsCertificateIsForItsOwnNames() throws Exception {
-        KeyPair pair = KeyPairs.generateP256();
-        X509Certificate own = CertificateAuthority.create(ClusterId.of(7), pair, Instant.now())
+    void servesApplicationCertificateForOtherHostNames() throws Exception {
+        KeyPair keyPair = KeyPairs.generateP256();
+        X509Certificate applicationCertificate = CertificateAuthority.create(ClusterId.of(7), keyPair, Instant.now())
                 .certificate();
-        EmbeddedManager manager = start(member(1, "disk", all.subList(0, 1), SECRET)
-                .certificate(new ReloadableKeyManager(pair.getPrivate(), own, TrustBundle.of(own))));
+        EmbeddedManager manager = start(member(1, "disk", allMembers.subList(0, 1), SECRET)
+                .certificate(new ReloadableKeyManager(
+                        keyPair.getPrivate(), applicationCertificate, TrustBundle.of(applicationCertificate))));
         ClusterKeyring keyring = manager.ready().join().keyring();
         ClusterTrustManager trust =
                 new ClusterTrustManager(keyring::trustBundle, keyring.cluster(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
-        store.setCertificateEntry("own", own);
-        TrustManagerFactory browser = TrustManagerFactory.getInstance("PKIX");
-        browser.init(store);
-        SSLContext browsers = SSLContext.getInstance("TLSv1.3");
-        browsers.init(null, browser.getTrustManagers(), null);
+        store.setCertificateEntry("own", applicationCertificate);
+        TrustManagerFactory trustFactory = TrustManagerFactory.getInstance("PKIX");
+        trustFactory.init(store);
+        SSLContext browserContext = SSLContext.getInstance("TLSv1.3");
+        browserContext.init(null, trustFactory.getTrustManagers(), null);
 
-        assertNotEquals(own, shown(manager, TlsContexts.context(trust), List.of()));
-        assertEquals(own, shown(manager, browsers, List.of(new SNIHostName("shop.example.com"))));
+        assertNotEquals(applicationCertificate, presentedCertificate(manager, TlsContexts.context(trust), List.of()));
+        assertEquals(
+                applicationCertificate,
+                presentedCertificate(manager, browserContext, List.of(new SNIHostName("shop.example.com"))));
     }
 
-    private static Object shown(EmbeddedManager manager, SSLContext tls, List<SNIServerName> names) throws IOException {
+    private static Object presentedCertificate(EmbeddedManager manager, SSLContext tls, List<SNIServerName> names)
+            throws IOException {
         try (SSLSocket socket = (SSLSocket) tls.getSocketFactory()
                 .createSocket(manager.address().getAddress(), manager.address().getPort())) {
             SSLParameters parameters = socket.getSSLParameters();
@@ -188,11 +192,11 @@ class EmbeddedManagerTest {
     }
 
     @Test
-    void settingsThatCannotWorkAreRefusedAtOnce() {
-        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(folder, all, "short"));
-        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(folder, List.of(), SECRET));
+    void rejectsInvalidSettingsImmediately() {
+        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, allMembers, "short"));
+        assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, List.of(), SECRET));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> member(4, "disk", all, SECRET).start());
+                () -> member(4, "disk", allMembers, SECRET).start());
     }
 }

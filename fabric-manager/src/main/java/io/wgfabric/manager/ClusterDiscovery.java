@@ -44,36 +44,38 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Lets a manager with an empty folder find out whether the others have a cluster, and gets it a join token if they do.
+ * Discovery protocol with which a manager that has no data finds an existing cluster and obtains a join token.
  *
- * <p>There is no authority yet that both ends believe, so TLS proves nothing here. Instead, question and answer are sealed
- * under the secret that all members have, and the answer is bound to its question. A question that is replayed can at
- * most have a token made which only a member can read. Thread-safe.
+ * <p>The two ends do not share a trusted CA yet, so TLS authenticates nothing here. Instead, requests and responses are
+ * sealed with the members' shared secret, and each response is bound to its request. At worst, a replayed request
+ * creates a token that only a member can decrypt. Thread-safe.
  */
-final class Discovery {
+final class ClusterDiscovery {
     static final String PATH = "/v1/discovery";
 
-    private static final String QUESTION = "question";
+    private static final String REQUEST_PURPOSE = "question";
     private static final Actor ACTOR = Actor.system("discovery");
-    private static final Duration TOKEN_LIFE = Duration.ofMinutes(5);
-    private static final int CONNECT_MILLIS = 2_000;
-    private static final int READ_MILLIS = 5_000;
+    private static final Duration TOKEN_TTL = Duration.ofMinutes(5);
+    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+    private static final int READ_TIMEOUT_MILLIS = 5_000;
 
     /**
-     * @param api {@code HOST:PORT} of the one who asks
-     * @param replaces the manager whose folder it has lost, as an answer before has named it
+     * A discovery request.
+     *
+     * @param api {@code HOST:PORT} of the requester
+     * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
      */
-    private record Question(
+    private record DiscoveryRequest(
             String nonce, String name, String api, @Nullable NodeId replaces) {}
 
     /**
-     * Exactly one part is there.
+     * A discovery response, in which exactly one component is set.
      *
-     * @param members the list of a member that has no cluster
-     * @param token the join token of a cluster
-     * @param predecessor the manager of a cluster that has the name or the address of the one who asks
+     * @param members the member list of a responder that has no cluster
+     * @param token a join token for the responder's cluster
+     * @param predecessor an existing manager with the requester's name or address
      */
-    record Answer(
+    record DiscoveryResponse(
             @Nullable List<String> members,
             @Nullable String token,
             @Nullable NodeId predecessor) {
@@ -85,30 +87,34 @@ final class Discovery {
 
     private final Sealer sealer;
 
-    Discovery(String secret) {
+    ClusterDiscovery(String secret) {
         sealer =
                 new Sealer(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derive("discovery");
     }
 
     /**
-     * Asks another member; blocks for at most a few seconds.
+     * Sends a discovery request to another member, blocking for at most a few seconds.
      *
-     * @throws IOException if it gives no answer; the message says what to do
+     * @throws IOException if the member returns no valid response
      */
-    Answer ask(HostPort member, String name, HostPort self) throws IOException {
-        Answer first = ask(member, new Question(UUID.randomUUID().toString(), name, self.toString(), null));
-        return first.predecessor() == null
-                ? first
-                : ask(member, new Question(UUID.randomUUID().toString(), name, self.toString(), first.predecessor()));
+    DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
+        DiscoveryResponse firstResponse =
+                query(member, new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), null));
+        return firstResponse.predecessor() == null
+                ? firstResponse
+                : query(
+                        member,
+                        new DiscoveryRequest(
+                                UUID.randomUUID().toString(), name, self.toString(), firstResponse.predecessor()));
     }
 
-    private Answer ask(HostPort member, Question question) throws IOException {
+    private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
         HttpsURLConnection connection = connect(member);
         int status;
         byte[] body;
         try {
             try (OutputStream out = connection.getOutputStream()) {
-                out.write(seal(QUESTION, question));
+                out.write(seal(REQUEST_PURPOSE, request));
             }
             status = connection.getResponseCode();
             try (InputStream in = status == 200 ? connection.getInputStream() : connection.getErrorStream()) {
@@ -121,7 +127,7 @@ final class Discovery {
         }
         try {
             if (status == 200) {
-                return open(question.nonce(), body, Answer.class);
+                return unseal(request.nonce(), body, DiscoveryResponse.class);
             }
             throw new IOException(member + " says: "
                     + Json.mapper().readValue(body, Problem.class).detail());
@@ -135,85 +141,88 @@ final class Discovery {
                 URI.create("https://" + member + PATH).toURL().openConnection(Proxy.NO_PROXY);
         try {
             SSLContext tls = SSLContext.getInstance("TLSv1.3");
-            tls.init(null, new TrustManager[] {new AnyServer()}, null);
+            tls.init(null, new TrustManager[] {new TrustAnyServerManager()}, null);
             connection.setSSLSocketFactory(tls.getSocketFactory());
         } catch (GeneralSecurityException e) {
             throw new IOException("this Java has no TLS 1.3", e);
         }
         connection.setHostnameVerifier((host, session) -> true);
         connection.setInstanceFollowRedirects(false);
-        connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(READ_MILLIS);
+        connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+        connection.setReadTimeout(READ_TIMEOUT_MILLIS);
         connection.setRequestProperty("Content-Type", "application/octet-stream");
         connection.setDoOutput(true);
         return connection;
     }
 
-    /** Answers for a member that has no cluster. */
-    CompletionStage<Response> answer(byte[] body, List<String> members) {
-        return respond(body, question -> CompletableFuture.completedFuture(new Answer(members, null, null)));
+    /** Handles a discovery request on a member that has no cluster yet. */
+    CompletionStage<Response> handle(byte[] body, List<String> members) {
+        return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }
 
-    /** Answers for a manager that serves. */
-    CompletionStage<Response> answer(byte[] body, Core core) {
-        return respond(body, question -> core.fabric().freshView().thenCompose(view -> admit(question, view, core)));
+    /** Handles a discovery request on a running manager. */
+    CompletionStage<Response> handle(byte[] body, Core context) {
+        return respond(
+                body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
     }
 
-    private CompletionStage<Response> respond(byte[] body, Function<Question, CompletionStage<Answer>> answers) {
-        Question question;
+    private CompletionStage<Response> respond(
+            byte[] body, Function<DiscoveryRequest, CompletionStage<DiscoveryResponse>> responder) {
+        DiscoveryRequest request;
         try {
-            question = open(QUESTION, body, Question.class);
+            request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
             return CompletableFuture.completedFuture(Problem.of(
                             403, Rejection.Reason.NOT_ALLOWED, "it has another secret; give all members the same one")
                     .response());
         }
-        return answers.apply(question)
-                .thenApply(answer -> new Response(
-                        200, Map.of("Content-Type", "application/octet-stream"), seal(question.nonce(), answer), null))
+        return responder
+                .apply(request)
+                .thenApply(response -> new Response(
+                        200, Map.of("Content-Type", "application/octet-stream"), seal(request.nonce(), response), null))
                 .exceptionally(failure -> Problem.of(failure).response());
     }
 
-    private static CompletionStage<Answer> admit(Question question, FabricView view, Core core) {
-        Node before = view.managers().stream()
-                .filter(node -> node.name().text().equals(question.name())
-                        || (node.services() != null && node.services().api().equals(question.api())))
+    private static CompletionStage<DiscoveryResponse> admit(DiscoveryRequest request, FabricView view, Core context) {
+        Node existing = view.managers().stream()
+                .filter(node -> node.name().text().equals(request.name())
+                        || (node.services() != null && node.services().api().equals(request.api())))
                 .findFirst()
                 .orElse(null);
-        if (before == null) {
-            return issue(question, core);
+        if (existing == null) {
+            return issueToken(request, context);
         }
-        if (core.fabric().log().status().connected().contains(before.id().text())) {
+        if (context.fabric().log().status().connected().contains(existing.id().text())) {
             throw new RejectedException(new Rejection(
                     Rejection.Reason.NAME_TAKEN,
-                    "manager " + before.name() + " runs already with this name or address"));
+                    "manager " + existing.name() + " runs already with this name or address"));
         }
-        if (!before.id().equals(question.replaces())) {
-            return CompletableFuture.completedFuture(new Answer(null, null, before.id()));
+        if (!existing.id().equals(request.replaces())) {
+            return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
         }
-        Command removal = new Command.RemoveNode(before.id(), "its folder is lost, and its successor joins");
-        return core.fabric()
-                .submit(ACTOR, new RequestId("succeeded:" + before.id()), removal)
+        Command removal = new Command.RemoveNode(existing.id(), "its folder is lost, and its successor joins");
+        return context.fabric()
+                .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(Outcome::orThrow)
-                .thenCompose(removed -> issue(question, core));
+                .thenCompose(removed -> issueToken(request, context));
     }
 
-    private static CompletionStage<Answer> issue(Question question, Core core) {
-        return core.tokens()
-                .issue(ACTOR, new RequestId(question.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_LIFE, 1))
-                .thenApply(issued -> new Answer(null, issued.text(), null));
+    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, Core context) {
+        return context.tokens()
+                .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_TTL, 1))
+                .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));
     }
 
     private byte[] seal(String purpose, Object value) {
         return sealer.seal(purpose, Json.mapper().writeValueAsBytes(value)).toArray();
     }
 
-    private <T> T open(String purpose, byte[] sealed, Class<T> type) {
+    private <T> T unseal(String purpose, byte[] sealed, Class<T> type) {
         return Json.mapper().readValue(sealer.unseal(purpose, Bytes.of(sealed)), type);
     }
 
-    /** Believes any server, since the seal of its answer says who it is. */
-    private static final class AnyServer implements X509TrustManager {
+    /** Trusts any server certificate, because the sealed response authenticates the server. */
+    private static final class TrustAnyServerManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
             throw new CertificateException("this trust is for a client's servers");
@@ -221,7 +230,7 @@ final class Discovery {
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String authType) {
-            // See the class comment.
+            // The sealed response authenticates the server.
         }
 
         @Override
