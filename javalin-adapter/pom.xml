@@ -81,7 +81,7 @@
       <version>${zxing.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- This archive is on no class path; DeviceFilesTest takes the parser of the Android app out of it. -->
+    <!-- This archive is on no class path; DeviceConfigWriterTest takes the parser of the Android app out of it. -->
     <dependency>
       <groupId>com.wireguard.android</groupId>
       <artifactId>tunnel</artifactId>

@@ -3,7 +3,7 @@ package android.net;
 import io.wgfabric.api.Address;
 import java.net.InetAddress;
 
-/** Stands for the class of Android by which the parser of its WireGuard app reads addresses. */
+/** Stub of the Android class that the WireGuard app's configuration parser uses to parse IP addresses. */
 public final class InetAddresses {
     private InetAddresses() {}
 

@@ -1,4 +1,4 @@
-/** Writes and reads the files of WireGuard programs that run without an agent. */
+/** Reads and writes configuration files for WireGuard clients and servers that run without an agent. */
 @NullMarked
 package io.wgfabric.manager.devices;
 

@@ -13,8 +13,8 @@ import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
 import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.manager.devices.DeviceFiles;
-import io.wgfabric.manager.devices.Qr;
+import io.wgfabric.manager.devices.DeviceConfigWriter;
+import io.wgfabric.manager.devices.QrImage;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -56,13 +56,13 @@ final class DeviceRoutes {
         PrivateKey made = PrivateKey.generate(new SecureRandom());
         exchange.header("Cache-Control", "no-store");
         answers.later(exchange, admit.apply(given == null ? made.publicKey() : given), 201, config -> {
-            String file = new DeviceFiles(config, given == null ? made : null).conf();
+            String file = new DeviceConfigWriter(config, given == null ? made : null).conf();
             made.wipe();
             return new AddDeviceResponse(
                     config,
-                    DeviceFiles.tunnelName(config.name()) + ".conf",
+                    DeviceConfigWriter.tunnelName(config.name()) + ".conf",
                     file,
-                    given == null ? Qr.of(file).map(Qr::svg).orElse(null) : null,
+                    given == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null,
                     core.fabric()
                             .view()
                             .node(config.id())

@@ -12,7 +12,7 @@ import io.wgfabric.api.TokenId;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.TokenInfo;
-import io.wgfabric.manager.devices.Qr;
+import io.wgfabric.manager.devices.QrImage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -49,7 +49,7 @@ final class TokenRoutes {
                 row(issued.token()),
                 issued.text(),
                 link,
-                Qr.of(link).map(Qr::svg).orElse(null));
+                QrImage.of(link).map(QrImage::svg).orElse(null));
     }
 
     void list(Exchange exchange) {

@@ -15,10 +15,10 @@ import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
 import io.wgfabric.core.wire.DeviceMessages.GatewayList;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
-import io.wgfabric.manager.devices.DeviceFiles;
-import io.wgfabric.manager.devices.DeviceFiles.Platform;
-import io.wgfabric.manager.devices.Qr;
-import io.wgfabric.manager.devices.ServerFile;
+import io.wgfabric.manager.devices.DeviceConfigWriter;
+import io.wgfabric.manager.devices.DeviceConfigWriter.Platform;
+import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.devices.WgQuickServerConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -122,7 +122,7 @@ final class DeviceCommand {
                     exit);
             DeviceConfig config = read(managers.call("POST", "/v1/devices", wish), AddDeviceResponse.class)
                     .config();
-            List<String> texts = new DeviceFiles(config, publicKey == null ? made : null).texts(platform);
+            List<String> texts = new DeviceConfigWriter(config, publicKey == null ? made : null).render(platform);
             for (int i = 0; i < paths.size(); i++) {
                 AtomicFiles.write(paths.get(i), texts.get(i).getBytes(StandardCharsets.UTF_8));
             }
@@ -132,8 +132,8 @@ final class DeviceCommand {
                     new Added(config.id(), config.name(), config.addresses(), file),
                     () -> Objects.toString(file, "")
                             + (code
-                                    ? Qr.of(texts.get(0))
-                                            .map(Qr::text)
+                                    ? QrImage.of(texts.get(0))
+                                            .map(QrImage::text)
                                             .orElse("# This file is too long for a QR code.\n")
                                     : ""));
             printer.note("Device " + name + " has " + config.addresses().get(0) + " and connects to "
@@ -142,9 +142,11 @@ final class DeviceCommand {
                             ? "This is the only copy of its file."
                             : "It needs " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
                                     + "."));
-            if (out != null && platform == Platform.ANY && !DeviceFiles.isUsable(String.valueOf(out.getFileName()))) {
+            if (out != null
+                    && platform == Platform.ANY
+                    && !DeviceConfigWriter.isValidFileName(String.valueOf(out.getFileName()))) {
                 printer.note("Some WireGuard programs refuse a file of that name; call it "
-                        + DeviceFiles.tunnelName(config.name()) + ".conf.");
+                        + DeviceConfigWriter.tunnelName(config.name()) + ".conf.");
             }
             return 0;
         }
@@ -158,7 +160,7 @@ final class DeviceCommand {
 
         /** Returns the files to write. They are checked first: a key that cannot be written is lost. */
         private List<Path> paths() throws IOException {
-            List<String> endings = DeviceFiles.endings(platform);
+            List<String> endings = DeviceConfigWriter.extensions(platform);
             if (out == null) {
                 if (endings.size() > 1) {
                     throw new IllegalArgumentException(
@@ -335,7 +337,8 @@ final class DeviceCommand {
             if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
                 throw new IOException(file + " is no file of at most 4 MiB");
             }
-            ServerFile server = ServerFile.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            WgQuickServerConfig server =
+                    WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             int count = server.peers().size();
             JsonNode now = send(server, 0);
             for (int done = BATCH; done < count; done += BATCH) {
@@ -350,7 +353,7 @@ final class DeviceCommand {
             return 0;
         }
 
-        private JsonNode send(ServerFile server, int from) throws IOException {
+        private JsonNode send(WgQuickServerConfig server, int from) throws IOException {
             return managers.call(
                     "POST",
                     "/v1/devices/import",

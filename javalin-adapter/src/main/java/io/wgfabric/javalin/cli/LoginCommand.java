@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
-import io.wgfabric.manager.devices.Qr;
+import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.server.Access;
 import io.wgfabric.manager.server.OperatorFile;
@@ -130,7 +130,7 @@ final class LoginCommand implements Callable<Integer> {
         String link = made.path("link").asString();
         printer.print(
                 made,
-                () -> (Terminal.out() ? Qr.of(link).map(Qr::text).orElse("") : "")
+                () -> (Terminal.out() ? QrImage.of(link).map(QrImage::text).orElse("") : "")
                         + "This link opens the web page as you, once, until "
                         + made.path("expires").asString() + ":\n\n    " + link + "\n");
     }

@@ -5,7 +5,7 @@ import static io.wgfabric.javalin.cli.ClientOptions.encode;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.CreateTokenRequest;
-import io.wgfabric.manager.devices.Qr;
+import io.wgfabric.manager.devices.QrImage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -183,7 +183,9 @@ final class TokenCommand {
                             : "")
                     + (device ? "Open on the device" : "Run on the machine") + " that shall join:\n\n    " + join
                     + "\n\n"
-                    + (device && Terminal.out() ? Qr.of(join).map(Qr::text).orElse("") : "");
+                    + (device && Terminal.out()
+                            ? QrImage.of(join).map(QrImage::text).orElse("")
+                            : "");
         }
     }
 

@@ -16,7 +16,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.core.wire.ApiResponses;
-import io.wgfabric.manager.devices.Camera;
+import io.wgfabric.manager.devices.QrDecoder;
 import io.wgfabric.manager.server.Access;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
@@ -381,7 +381,7 @@ class WebPageBrowserTest {
     }
 
     private static String scan(Page page) throws Exception {
-        return Camera.read(
+        return QrDecoder.decode(
                 ImageIO.read(new ByteArrayInputStream(page.locator("img.qr").screenshot())));
     }
 }

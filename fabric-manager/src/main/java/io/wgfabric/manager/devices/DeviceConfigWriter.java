@@ -14,27 +14,27 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the configuration of a device. docs/DEVICES.md says which program refuses what. Immutable. */
-public final class DeviceFiles {
-    /** The smallest MTU of IPv6, which passes mobile networks and other tunnels. */
+/** Renders a device's WireGuard configuration files. See docs/DEVICES.md for client restrictions. Immutable. */
+public final class DeviceConfigWriter {
+    /** The IPv6 minimum MTU, which fits through mobile networks and other tunnels. */
     private static final int MTU = 1280;
 
-    /** The pause between keepalives, by which a device behind a NAT can be reached. */
+    /** Keepalive interval that keeps a device behind NAT reachable. */
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** An interface's name has 15 characters; four are left to tell a second file apart. */
-    private static final int NAME_LENGTH = 11;
+    /** Interface names are limited to 15 characters; four are reserved for the suffix of a second file. */
+    private static final int MAX_NAME_LENGTH = 11;
 
-    private static final Pattern UNUSABLE_NAME =
+    private static final Pattern RESERVED_NAME =
             Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo");
 
-    /** A unique local address that nobody routes. Without one, NetworkManager lets IPv6 go past a full tunnel. */
-    private static final Address NO_IPV6 = Address.parse("fd77:6766:6162::1");
+    /** An unrouted unique local address. Without an IPv6 address, NetworkManager leaks IPv6 around a full tunnel. */
+    private static final Address PLACEHOLDER_IPV6 = Address.parse("fd77:6766:6162::1");
 
-    /** The routing table and the mark of a full tunnel, as wg-quick has them. */
-    private static final int TABLE = 51_820;
+    /** Routing table and firewall mark of a full tunnel, the same as in wg-quick. */
+    private static final int ROUTING_TABLE = 51_820;
 
-    /** The programs that need files of different forms. */
+    /** The target platform, which determines the configuration file format. */
     public enum Platform {
         /** The official apps, wg-quick and NetworkManager. */
         ANY,
@@ -47,8 +47,12 @@ public final class DeviceFiles {
     private final @Nullable String privateKey;
     private final @Nullable String presharedKey;
 
-    /** @param key null if the device has made its own */
-    public DeviceFiles(DeviceConfig config, @Nullable PrivateKey key) {
+    /**
+     * Creates a writer for one device.
+     *
+     * @param key the private key, or null if the device generated its own
+     */
+    public DeviceConfigWriter(DeviceConfig config, @Nullable PrivateKey key) {
         this.config = config;
         gateways = config.gateways();
         Bytes preshared = config.presharedKey();
@@ -56,20 +60,20 @@ public final class DeviceFiles {
         presharedKey = preshared == null ? null : Base64.getEncoder().encodeToString(preshared.toArray());
     }
 
-    /** Returns a name for a device's tunnel and its file that every program takes. */
+    /** Returns a tunnel and file name for a device that all WireGuard clients accept. */
     public static String tunnelName(NodeName device) {
-        String name = UNUSABLE_NAME.matcher(device.text()).matches() ? "wg-" + device : device.text();
-        return name.substring(0, Math.min(name.length(), NAME_LENGTH));
+        String name = RESERVED_NAME.matcher(device.text()).matches() ? "wg-" + device : device.text();
+        return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
     }
 
-    /** Whether the official programs take a file of this name. */
-    public static boolean isUsable(String fileName) {
+    /** Returns whether the official WireGuard clients accept this file name. */
+    public static boolean isValidFileName(String fileName) {
         return fileName.matches("[\\w=+-][\\w=+.-]{0,14}\\.conf")
-                && !UNUSABLE_NAME.matcher(fileName.replace(".conf", "")).matches();
+                && !RESERVED_NAME.matcher(fileName.replace(".conf", "")).matches();
     }
 
-    /** Returns the endings of a platform's files. */
-    public static List<String> endings(Platform platform) {
+    /** Returns the extensions of a platform's configuration files. */
+    public static List<String> extensions(Platform platform) {
         return switch (platform) {
             case ANY -> List.of(".conf");
             case NETWORKD -> List.of(".netdev", ".network");
@@ -77,8 +81,8 @@ public final class DeviceFiles {
         };
     }
 
-    /** Returns the texts of a platform's files, in the order of their {@link #endings}. */
-    public List<String> texts(Platform platform) {
+    /** Returns the contents of a platform's configuration files, in the order of {@link #extensions}. */
+    public List<String> render(Platform platform) {
         return switch (platform) {
             case ANY -> List.of(conf());
             case NETWORKD -> List.of(netdev(), network());
@@ -86,27 +90,28 @@ public final class DeviceFiles {
         };
     }
 
-    /** Returns the file of wg-quick(8), with only those keys that phones take too. */
+    /** Returns a wg-quick(8) configuration that uses only settings that the mobile apps also support. */
     public String conf() {
         return "[Interface]\n" + keyLine("PrivateKey = ")
-                + line("Address = ", joined(addresses()))
+                + line("Address = ", join(addresses()))
                 + line("DNS = ", nameServer() + ", " + config.domain())
-                + line("MTU = ", MTU) + "\n[Peer]\n" + peer();
+                + line("MTU = ", MTU) + "\n[Peer]\n" + peerSettings();
     }
 
-    private String peer() {
+    private String peerSettings() {
         return line("PublicKey = ", gateways.key())
                 + line("PresharedKey = ", presharedKey)
-                + line("AllowedIPs = ", joined(config.allowedIps()))
+                + line("AllowedIPs = ", join(config.allowedIps()))
                 + line("Endpoint = ", gateways.endpoint())
                 + line("PersistentKeepalive = ", KEEPALIVE_SECONDS);
     }
 
     private String netdev() {
         return "[NetDev]\nKind = wireguard\n" + line("Name = ", tunnelName(config.name())) + line("MTUBytes = ", MTU)
-                + "\n[WireGuard]\n" + keyLine("PrivateKey = ") + line("RouteTable = ", isFull() ? TABLE : "main")
-                + line("FirewallMark = ", isFull() ? TABLE : null)
-                + "\n[WireGuardPeer]\n" + peer();
+                + "\n[WireGuard]\n" + keyLine("PrivateKey = ")
+                + line("RouteTable = ", isFullTunnel() ? ROUTING_TABLE : "main")
+                + line("FirewallMark = ", isFullTunnel() ? ROUTING_TABLE : null)
+                + "\n[WireGuardPeer]\n" + peerSettings();
     }
 
     private String network() {
@@ -123,13 +128,13 @@ public final class DeviceFiles {
                 InvertRule = yes
                 Table = %1$s
                 Priority = 32765
-                """.formatted(TABLE);
+                """.formatted(ROUTING_TABLE);
         return "[Match]\n" + line("Name = ", tunnelName(config.name())) + "\n[Network]\n"
                 + lines("Address = ", addresses()) + line("DNS = ", nameServer())
-                + line("Domains = ", config.domain() + (isFull() ? " ~." : "")) + (isFull() ? rules : "");
+                + line("Domains = ", config.domain() + (isFullTunnel() ? " ~." : "")) + (isFullTunnel() ? rules : "");
     }
 
-    /** Returns sections for OpenWrt's /etc/config/network. Their names may have no hyphen. */
+    /** Returns sections for OpenWrt's /etc/config/network. Section names must not contain hyphens. */
     private String uci() {
         String name = tunnelName(config.name()).replace('-', '_');
         return line("config interface ", name) + "\toption proto wireguard\n" + keyLine("\toption private_key ")
@@ -141,7 +146,7 @@ public final class DeviceFiles {
                 + "\toption route_allowed_ips 1\n" + lines("\tlist allowed_ips ", config.allowedIps());
     }
 
-    private boolean isFull() {
+    private boolean isFullTunnel() {
         return config.allowedIps().stream().anyMatch(network -> network.length() == 0);
     }
 
@@ -150,26 +155,26 @@ public final class DeviceFiles {
     }
 
     private List<Prefix> addresses() {
-        boolean lacking = isFull() && config.addresses().stream().allMatch(Address::isV4);
-        return Stream.concat(config.addresses().stream(), Stream.ofNullable(lacking ? NO_IPV6 : null))
+        boolean needsPlaceholder = isFullTunnel() && config.addresses().stream().allMatch(Address::isV4);
+        return Stream.concat(config.addresses().stream(), Stream.ofNullable(needsPlaceholder ? PLACEHOLDER_IPV6 : null))
                 .map(Address::toPrefix)
                 .toList();
     }
 
-    private String keyLine(String start) {
-        return privateKey == null ? line("# " + start, "the device's own key") : line(start, privateKey);
+    private String keyLine(String prefix) {
+        return privateKey == null ? line("# " + prefix, "the device's own key") : line(prefix, privateKey);
     }
 
-    /** Returns a line, or none without a value: programs refuse a key that has none. */
-    private static String line(String start, @Nullable Object value) {
-        return value == null ? "" : start + value + "\n";
+    /** Returns a configuration line, or an empty string if the value is null: clients reject keys without a value. */
+    private static String line(String prefix, @Nullable Object value) {
+        return value == null ? "" : prefix + value + "\n";
     }
 
-    private static String lines(String start, List<Prefix> values) {
-        return values.stream().map(value -> line(start, value)).collect(Collectors.joining());
+    private static String lines(String prefix, List<Prefix> values) {
+        return values.stream().map(value -> line(prefix, value)).collect(Collectors.joining());
     }
 
-    private static String joined(List<Prefix> values) {
+    private static String join(List<Prefix> values) {
         return values.stream().map(Prefix::toString).collect(Collectors.joining(", "));
     }
 }

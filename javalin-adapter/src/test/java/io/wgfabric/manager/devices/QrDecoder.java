@@ -10,13 +10,13 @@ import java.awt.image.BufferedImage;
 import java.util.List;
 import java.util.Map;
 
-/** Reads QR codes with ZXing, as the Android app does. Another library writes them. */
-public final class Camera {
+/** Decodes QR codes with ZXing, like the Android app. The codes are encoded by a different library. */
+public final class QrDecoder {
     private static final int SCALE = 4;
 
-    private Camera() {}
+    private QrDecoder() {}
 
-    public static String read(BufferedImage image) throws ReaderException {
+    public static String decode(BufferedImage image) throws ReaderException {
         int width = image.getWidth();
         int height = image.getHeight();
         RGBLuminanceSource pixels =
@@ -26,9 +26,10 @@ public final class Camera {
                 .getText();
     }
 
-    /** Reads a code as a terminal draws it. */
-    static String read(String printed) throws ReaderException {
-        List<String> lines = printed.replaceAll("\033\\[[0-9;]*m", "").lines().toList();
+    /** Decodes a QR code rendered for a terminal. */
+    static String decode(String terminalOutput) throws ReaderException {
+        List<String> lines =
+                terminalOutput.replaceAll("\033\\[[0-9;]*m", "").lines().toList();
         BufferedImage image =
                 new BufferedImage(SCALE * lines.get(0).length(), 2 * SCALE * lines.size(), BufferedImage.TYPE_INT_RGB);
         for (int y = 0; y < image.getHeight(); y++) {
@@ -37,6 +38,6 @@ public final class Camera {
                 image.setRGB(x, y, cell == '█' || cell == (y / SCALE % 2 == 0 ? '▀' : '▄') ? 0 : 0xff_ffff);
             }
         }
-        return read(image);
+        return decode(image);
     }
 }

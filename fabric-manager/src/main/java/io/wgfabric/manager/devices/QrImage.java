@@ -4,31 +4,31 @@ import io.nayuki.qrcodegen.QrCode;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** A QR code (ISO/IEC 18004), dark on light whatever the colours around it are. Immutable. */
-public final class Qr {
-    /** The capacity of version 20 at level L; cameras often fail at denser codes. */
+/** A QR code (ISO/IEC 18004), rendered dark on light regardless of the surrounding colors. Immutable. */
+public final class QrImage {
+    /** Capacity of version 20 at error correction level L. Cameras often fail to scan denser codes. */
     public static final int MAX_BYTES = 858;
 
-    /** The light margin that the standard asks for, in modules. */
+    /** Width of the quiet zone that the standard requires, in modules. */
     private static final int MARGIN = 4;
 
-    private static final int PIXELS_A_MODULE = 4;
+    private static final int PIXELS_PER_MODULE = 4;
 
     private final QrCode code;
 
-    private Qr(QrCode code) {
+    private QrImage(QrCode code) {
         this.code = code;
     }
 
-    /** Returns the code of a text; empty if that has more than {@link #MAX_BYTES}. */
-    public static Optional<Qr> of(String text) {
+    /** Encodes the text as a QR code, or returns empty if it exceeds {@link #MAX_BYTES}. */
+    public static Optional<QrImage> of(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return bytes.length > MAX_BYTES
                 ? Optional.empty()
-                : Optional.of(new Qr(QrCode.encodeBinary(bytes, QrCode.Ecc.LOW)));
+                : Optional.of(new QrImage(QrCode.encodeBinary(bytes, QrCode.Ecc.LOW)));
     }
 
-    /** Returns lines for a terminal, with two modules in each character. */
+    /** Renders the QR code for a terminal, with two modules per character. */
     public String text() {
         StringBuilder text = new StringBuilder();
         for (int y = -MARGIN; y < code.size + MARGIN; y += 2) {
@@ -57,6 +57,6 @@ public final class Qr {
         int side = code.size + 2 * MARGIN;
         return """
                 <svg xmlns="http://www.w3.org/2000/svg" width="%1$s" height="%1$s" viewBox="0 0 %2$s %2$s" \
-                shape-rendering="crispEdges"><path d="M0 0h%2$sv%2$sH0z" fill="#fff"/><path d="%3$s"/></svg>""".formatted(PIXELS_A_MODULE * side, side, path);
+                shape-rendering="crispEdges"><path d="M0 0h%2$sv%2$sH0z" fill="#fff"/><path d="%3$s"/></svg>""".formatted(PIXELS_PER_MODULE * side, side, path);
     }
 }

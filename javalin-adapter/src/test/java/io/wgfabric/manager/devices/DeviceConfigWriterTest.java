@@ -35,38 +35,39 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Gives the files of devices to the parser of the official Android app, which is the strictest one that runs here. */
-class DeviceFilesTest {
+/** Checks device configurations with the official Android app's parser, the strictest one that can run in a test. */
+class DeviceConfigWriterTest {
     private static final PrivateKey KEY = PrivateKey.generate(new SecureRandom());
 
     @SuppressWarnings("NullAway.Init")
-    private static URLClassLoader android;
+    private static URLClassLoader androidLoader;
 
     @BeforeAll
-    static void unpack(@TempDir Path folder) throws IOException {
+    static void loadAndroidParser(@TempDir Path directory) throws IOException {
         try (FileSystem archive = FileSystems.newFileSystem(Path.of(System.getProperty("android.wireguard")))) {
-            Path classes = Files.copy(archive.getPath("classes.jar"), folder.resolve("classes.jar"));
-            android = new URLClassLoader(new URL[] {classes.toUri().toURL()}, DeviceFilesTest.class.getClassLoader());
+            Path classes = Files.copy(archive.getPath("classes.jar"), directory.resolve("classes.jar"));
+            androidLoader = new URLClassLoader(
+                    new URL[] {classes.toUri().toURL()}, DeviceConfigWriterTest.class.getClassLoader());
         }
     }
 
     @AfterAll
     static void close() throws IOException {
-        android.close();
+        androidLoader.close();
     }
 
-    /** Returns a file as the app writes it after it has read it. */
-    private static String saved(String file) throws ReflectiveOperationException {
-        Class<?> config = android.loadClass("com.wireguard.config.Config");
+    /** Parses and re-serializes a configuration with the Android app's parser. */
+    private static String roundTrip(String file) throws ReflectiveOperationException {
+        Class<?> config = androidLoader.loadClass("com.wireguard.config.Config");
         return (String) config.getMethod("toWgQuickString")
                 .invoke(config.getMethod("parse", InputStream.class)
                         .invoke(null, new ByteArrayInputStream(file.getBytes(StandardCharsets.UTF_8))));
     }
 
-    private static String file(String host, String allowed, boolean preshared) {
+    private static String deviceConfig(String host, String allowed, boolean preshared) {
         GatewaySettings gateways =
                 new GatewaySettings(KEY.publicKey(), host, 51_822, List.of(Address.parse("10.120.0.2")));
-        return new DeviceFiles(
+        return new DeviceConfigWriter(
                         new DeviceConfig(
                                 NodeId.of(1),
                                 new NodeName("phone"),
@@ -79,7 +80,7 @@ class DeviceFilesTest {
                 .conf();
     }
 
-    /** Returns the settings of a file, whatever their order, the case of their keys and the form of IPv6 addresses. */
+    /** Returns a configuration's settings, normalized for order, key case and IPv6 notation. */
     private static List<String> settings(String file) {
         return file.lines()
                 .filter(line -> !line.isEmpty())
@@ -94,10 +95,11 @@ class DeviceFilesTest {
         "vpn.example.org, 10.120.0.0/16 192.168.7.0/24 fd12::/64, true",
         "2001:db8::1, 0.0.0.0/0 ::/0, false"
     })
-    void theAppKeepsEverySettingOfAScannedFile(String host, String allowed, boolean preshared) throws Exception {
-        String file = file(host, allowed, preshared);
-        assertEquals(file, Camera.read(Qr.of(file).orElseThrow().text()));
-        assertEquals(settings(file), settings(saved(file)));
+    void androidAppPreservesAllSettingsOfScannedConfig(String host, String allowed, boolean preshared)
+            throws Exception {
+        String file = deviceConfig(host, allowed, preshared);
+        assertEquals(file, QrDecoder.decode(QrImage.of(file).orElseThrow().text()));
+        assertEquals(settings(file), settings(roundTrip(file)));
     }
 
     @ParameterizedTest
@@ -111,33 +113,33 @@ class DeviceFilesTest {
         "AllowedIPs, AllowedIPs =",
         "Endpoint, Endpoint = my_vpn.example.org:1"
     })
-    void theAppRefusesWhatNoFileOfOursHas(String key, String instead) {
-        String file = file("vpn", "10.120.0.0/16", false).replaceFirst(key + " = .*", instead);
-        assertTrue(String.valueOf(assertThrows(InvocationTargetException.class, () -> saved(file))
+    void androidAppRejectsUnsupportedSettings(String key, String replacement) {
+        String file = deviceConfig("vpn", "10.120.0.0/16", false).replaceFirst(key + " = .*", replacement);
+        assertTrue(String.valueOf(assertThrows(InvocationTargetException.class, () -> roundTrip(file))
                         .getCause())
                 .contains("BadConfigException"));
     }
 
     @Test
-    void aFullTunnelAlwaysHasAnIpv6Address() {
-        assertTrue(file("vpn", "0.0.0.0/0 ::/0", false).contains("/128\n"));
-        assertFalse(file("vpn", "10.120.0.0/16", false).contains("/128"));
+    void fullTunnelAlwaysHasIpv6Address() {
+        assertTrue(deviceConfig("vpn", "0.0.0.0/0 ::/0", false).contains("/128\n"));
+        assertFalse(deviceConfig("vpn", "10.120.0.0/16", false).contains("/128"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"my_vpn.example.org", "büro", "vpn\nMTU = 1", "vpn:51820", ""})
-    void aHostThatAProgramWouldMisreadIsRefused(String host) {
-        assertThrows(IllegalArgumentException.class, () -> file(host, "10.120.0.0/16", false));
+    void rejectsHostThatClientsWouldMisparse(String host) {
+        assertThrows(IllegalArgumentException.class, () -> deviceConfig(host, "10.120.0.0/16", false));
     }
 
     @ParameterizedTest
     @CsvSource({"phone-1, phone-1", "laptop-of-the-boss, laptop-of-t", "con, wg-con", "all, wg-all", "7th, wg-7th"})
-    void everyProgramTakesTheNameOfTheFile(String device, String name) {
-        assertEquals(name, DeviceFiles.tunnelName(new NodeName(device)));
+    void tunnelNameIsValidForAllClients(String device, String name) {
+        assertEquals(name, DeviceConfigWriter.tunnelName(new NodeName(device)));
     }
 
     @Test
-    void aLongFileGetsNoCode() {
-        assertTrue(Qr.of("x".repeat(Qr.MAX_BYTES + 1)).isEmpty());
+    void oversizedConfigHasNoQrCode() {
+        assertTrue(QrImage.of("x".repeat(QrImage.MAX_BYTES + 1)).isEmpty());
     }
 }

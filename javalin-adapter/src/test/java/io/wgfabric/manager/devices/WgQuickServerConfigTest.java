@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ServerFileTest {
+class WgQuickServerConfigTest {
     private static final String KEY = "B".repeat(42) + "A=";
     private static final String SERVER =
             "[Interface]\nPrivateKey = " + KEY + "\nAddress = 10.8.0.1/24\naddress=fd08::1/64\nListenPort = 51820\n";
@@ -24,30 +24,30 @@ class ServerFileTest {
         "|# END_PEER old|[Peer], device-10-8-0-2",
         "|# PresharedKey = abc|[Peer], device-10-8-0-2"
     })
-    void aPeerIsNamedByItsComment(String head, String name) {
-        String peer = head.replace("|", "\r\n") + "\n" + PEER;
+    void readsPeerNameFromComment(String header, String name) {
+        String peer = header.replace("|", "\r\n") + "\n" + PEER;
         assertEquals(
                 List.of(name, name + "-2"),
-                ServerFile.parse(SERVER + peer + peer).peers().stream()
-                        .map(each -> each.name().text())
+                WgQuickServerConfig.parse(SERVER + peer + peer).peers().stream()
+                        .map(imported -> imported.name().text())
                         .toList());
     }
 
     @Test
-    void addressesAreToldFromNetworksBehindAPeer() {
-        ServerFile server = ServerFile.parse(SERVER + "[Peer]\n" + PEER);
+    void separatesPeerAddressesFromSubnetRoutes() {
+        WgQuickServerConfig server = WgQuickServerConfig.parse(SERVER + "[Peer]\n" + PEER);
         assertEquals("[10.8.0.0/24, fd08::/64]", server.pools().toString());
         assertEquals("[10.8.0.2, fd08::2]", server.peers().get(0).addresses().toString());
         assertEquals("[192.168.7.0/24]", server.peers().get(0).routes().toString());
     }
 
     @Test
-    void anErrorNamesTheLineAndNoSecret() {
+    void errorIncludesLineNumberButNoSecret() {
         assertEquals(
                 "line 6: PresharedKey of this section is missing or cannot be read",
                 assertThrows(
                                 IllegalArgumentException.class,
-                                () -> ServerFile.parse(SERVER + "[Peer]\nPresharedKey = secret\n" + PEER))
+                                () -> WgQuickServerConfig.parse(SERVER + "[Peer]\nPresharedKey = secret\n" + PEER))
                         .getMessage());
     }
 }
