@@ -4,8 +4,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.EmbeddedManager;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.JdkHandler;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executors;
@@ -36,9 +36,9 @@ public final class ShopOnJdk {
         EmbeddedManager manager = BoxShop.startManager();
         Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
-        server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
+        server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.setExecutor(Executors.newFixedThreadPool(32));
-        server.createContext(Handler.API, new JdkHandler(manager.handler()));
+        server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.createContext(
                 "/customers/", new ShopOnJdk(new BoxShop(manager::fabric, BoxShop.setting("SHOP_KEY")))::serve);
         server.start();

@@ -18,8 +18,8 @@ import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.JdkHandler;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -54,8 +54,9 @@ class MountsTest {
         return switch (kind) {
             case JDK -> {
                 HttpsServer server = HttpsServer.create(manager.address(), 0);
-                server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
-                server.createContext(Handler.API, new JdkHandler(manager.handler()));
+                server.setHttpsConfigurator(
+                        JdkHttpServerAdapter.tls(manager.tls().context()));
+                server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
                 server.start();
                 yield () -> server.stop(0);
             }
@@ -163,7 +164,7 @@ class MountsTest {
         int statusOfOversizedJoin() throws Exception {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return status("POST", "/v1/join", "x".repeat(Handler.MAX_BODY + 1));
+                    return status("POST", "/v1/join", "x".repeat(RequestHandler.MAX_BODY_BYTES + 1));
                 } catch (IOException e) {
                     if (attempt == 10 || !String.valueOf(e.getMessage()).contains("RST_STREAM")) {
                         throw e;

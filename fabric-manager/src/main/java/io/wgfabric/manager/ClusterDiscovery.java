@@ -15,8 +15,8 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.wire.CreateTokenRequest;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.Core;
 import io.wgfabric.manager.rest.Problem;
 import io.wgfabric.manager.server.HostPort;
@@ -118,7 +118,7 @@ final class ClusterDiscovery {
             }
             status = connection.getResponseCode();
             try (InputStream in = status == 200 ? connection.getInputStream() : connection.getErrorStream()) {
-                body = in == null ? new byte[0] : in.readNBytes(Handler.MAX_BODY);
+                body = in == null ? new byte[0] : in.readNBytes(RequestHandler.MAX_BODY_BYTES);
             }
         } catch (IOException e) {
             throw new IOException(member + " does not answer: start it", e);
@@ -132,7 +132,8 @@ final class ClusterDiscovery {
             throw new IOException(member + " says: "
                     + Json.mapper().readValue(body, Problem.class).detail());
         } catch (CryptoException | JacksonException e) {
-            throw new IOException(member + " is no member: mount the manager's handler there at " + Handler.API, e);
+            throw new IOException(
+                    member + " is no member: mount the manager's handler there at " + RequestHandler.API_PREFIX, e);
         }
     }
 
@@ -156,17 +157,17 @@ final class ClusterDiscovery {
     }
 
     /** Handles a discovery request on a member that has no cluster yet. */
-    CompletionStage<Response> handle(byte[] body, List<String> members) {
+    CompletionStage<RestResponse> handle(byte[] body, List<String> members) {
         return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }
 
     /** Handles a discovery request on a running manager. */
-    CompletionStage<Response> handle(byte[] body, Core context) {
+    CompletionStage<RestResponse> handle(byte[] body, Core context) {
         return respond(
                 body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
     }
 
-    private CompletionStage<Response> respond(
+    private CompletionStage<RestResponse> respond(
             byte[] body, Function<DiscoveryRequest, CompletionStage<DiscoveryResponse>> responder) {
         DiscoveryRequest request;
         try {
@@ -178,7 +179,7 @@ final class ClusterDiscovery {
         }
         return responder
                 .apply(request)
-                .thenApply(response -> new Response(
+                .thenApply(response -> new RestResponse(
                         200, Map.of("Content-Type", "application/octet-stream"), seal(request.nonce(), response), null))
                 .exceptionally(failure -> Problem.of(failure).response());
     }

@@ -8,9 +8,9 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.Request;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.Core;
 import io.wgfabric.manager.rest.Problem;
 import io.wgfabric.manager.rest.RestService;
@@ -121,8 +121,11 @@ public final class EmbeddedManager implements AutoCloseable {
         return new Builder(dataDirectory, members, secret);
     }
 
-    /** Returns the HTTP handler to mount at {@value Handler#API}. It responds with 503 until the manager is ready. */
-    public Handler handler() {
+    /**
+     * Returns the HTTP handler to mount at {@value RequestHandler#API_PREFIX}. It responds with 503 until the manager
+     * is ready.
+     */
+    public RequestHandler handler() {
         return this::handle;
     }
 
@@ -182,7 +185,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
     }
 
-    private CompletionStage<Response> handle(Request request) {
+    private CompletionStage<RestResponse> handle(RestRequest request) {
         RestService currentService = service;
         boolean isDiscovery = request.method().equals("POST") && request.path().equals(ClusterDiscovery.PATH);
         if (currentService != null) {

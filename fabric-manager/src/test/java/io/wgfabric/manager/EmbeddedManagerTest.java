@@ -20,8 +20,8 @@ import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.manager.EmbeddedManager.Phase;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.JdkHandler;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,8 +77,8 @@ class EmbeddedManagerTest {
     private EmbeddedManager start(EmbeddedManager.Builder builder) throws IOException {
         EmbeddedManager manager = builder.start();
         HttpsServer server = HttpsServer.create(manager.address(), 0);
-        server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
-        server.createContext(Handler.API, new JdkHandler(manager.handler()));
+        server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
+        server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.setExecutor(task -> new Thread(task).start());
         server.start();
         running.put(manager, server);

@@ -14,53 +14,54 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Serves a {@link Handler} in a Jakarta Servlet container; it is tested in Tomcat 11. Map it to {@code /v1/*} of the root context, with
- * asynchronous requests allowed. Thread-safe.
+ * Serves a {@link RequestHandler} in a Jakarta Servlet container (tested with Tomcat 11). Map it to {@code /v1/*} in
+ * the root context, with async support enabled. Thread-safe.
  */
 public final class FabricServlet extends HttpServlet {
     private static final long serialVersionUID = 1L;
 
-    private final transient Handler handler;
+    private final transient RequestHandler handler;
 
-    public FabricServlet(Handler handler) {
+    public FabricServlet(RequestHandler handler) {
         this.handler = handler;
     }
 
     @Override
     protected void service(HttpServletRequest in, HttpServletResponse out) throws IOException {
-        // The container uses its request for another client later, so nothing may be read from it then.
+        // Copy everything now: the container later recycles the request object for another client.
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.put("Host", in.getServerName() + ":" + in.getServerPort());
         Collections.list(in.getHeaderNames()).forEach(name -> headers.put(name, in.getHeader(name)));
-        Request request = new Request(
+        RestRequest request = new RestRequest(
                 in.getMethod(),
                 in.getRequestURI(),
                 in.getQueryString(),
                 headers::get,
-                in.getInputStream().readNBytes(Handler.MAX_BODY + 1),
+                in.getInputStream().readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
                 in.getRemoteAddr(),
                 in.getAttribute("jakarta.servlet.request.X509Certificate") instanceof X509Certificate[] chain
                         ? chain
                         : null,
-                Request.Connection.ANY);
-        Line line = new Line(in.startAsync(), out);
-        handler.handle(request).thenAccept(response -> BlockingOutput.send(response, line));
+                RestRequest.Connection.NOOP);
+        ServletChannel channel = new ServletChannel(in.startAsync(), out);
+        handler.handle(request).thenAccept(response -> BlockingResponseWriter.send(response, channel));
     }
 
-    /** A response belongs to another client once the container has completed it, so nothing is written after that. */
-    private static final class Line extends OutputStream implements BlockingOutput.Line, AsyncListener {
+    /** Writes to a servlet response until it completes, after which the container recycles it for another client. */
+    private static final class ServletChannel extends OutputStream
+            implements BlockingResponseWriter.ResponseChannel, AsyncListener {
         private final AsyncContext async;
         private final HttpServletResponse out;
         private boolean complete;
 
-        Line(AsyncContext async, HttpServletResponse out) {
+        ServletChannel(AsyncContext async, HttpServletResponse out) {
             this.async = async;
             this.out = out;
             async.setTimeout(0);
             async.addListener(this);
         }
 
-        private HttpServletResponse whileOurs() throws IOException {
+        private HttpServletResponse activeResponse() throws IOException {
             if (complete) {
                 throw new IOException("the client has gone");
             }
@@ -68,8 +69,8 @@ public final class FabricServlet extends HttpServlet {
         }
 
         @Override
-        public synchronized OutputStream open(Response response, int length) throws IOException {
-            whileOurs().setStatus(response.status());
+        public synchronized OutputStream open(RestResponse response, int length) throws IOException {
+            activeResponse().setStatus(response.status());
             response.headers().forEach(out::setHeader);
             if (length > 0) {
                 out.setContentLength(length);
@@ -78,28 +79,28 @@ public final class FabricServlet extends HttpServlet {
         }
 
         @Override
-        public void write(int one) throws IOException {
-            write(new byte[] {(byte) one}, 0, 1);
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
         }
 
         @Override
-        public synchronized void write(byte[] bytes, int from, int length) throws IOException {
-            whileOurs().getOutputStream().write(bytes, from, length);
+        public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
+            activeResponse().getOutputStream().write(bytes, offset, length);
             out.flushBuffer();
         }
 
         @Override
         public void close() {
             try {
-                if (finish()) {
+                if (markComplete()) {
                     async.complete();
                 }
             } catch (IllegalStateException e) {
-                // The container has noticed a failure first, and completes the response itself.
+                // The container detected a failure first and completes the response itself.
             }
         }
 
-        private synchronized boolean finish() {
+        private synchronized boolean markComplete() {
             boolean first = !complete;
             complete = true;
             return first;
@@ -107,12 +108,12 @@ public final class FabricServlet extends HttpServlet {
 
         @Override
         public void onComplete(AsyncEvent event) {
-            finish();
+            markComplete();
         }
 
         @Override
         public void onError(AsyncEvent event) {
-            if (finish()) {
+            if (markComplete()) {
                 async.complete();
             }
         }
@@ -124,7 +125,7 @@ public final class FabricServlet extends HttpServlet {
 
         @Override
         public void onStartAsync(AsyncEvent event) {
-            // A request is made asynchronous once.
+            // Async processing is started only once per request.
         }
     }
 }

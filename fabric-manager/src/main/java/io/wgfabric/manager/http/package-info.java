@@ -1,4 +1,4 @@
-/** The REST interface as any HTTP server can serve it, and the adapters for the JDK's server and for Servlet containers. */
+/** Server-independent HTTP types for the REST API, with adapters for the JDK's HTTP server and Servlet containers. */
 @NullMarked
 package io.wgfabric.manager.http;
 

@@ -87,7 +87,7 @@ final class Answers {
      * @throws ProblemException if clients leave too much unread already
      */
     static void whole(Exchange exchange, String type, byte[] bytes) {
-        if (!exchange.request().connection().hold(bytes.length)) {
+        if (!exchange.request().connection().tryReserve(bytes.length)) {
             throw new ProblemException(
                     503, ProblemType.OVERLOADED, "too many answers wait to be read; read them, then ask");
         }
@@ -105,7 +105,7 @@ final class Answers {
      * @param done runs in any case once there is an answer
      */
     <T> void laterBytes(Exchange exchange, CompletionStage<T> stage, Function<T, byte[]> body, Runnable done) {
-        exchange.request().connection().unlimit();
+        exchange.request().connection().disableTimeout();
         exchange.after(moved(stage)
                 .thenAccept(value -> exchange.body("application/octet-stream", body.apply(value)))
                 .whenComplete((answered, failure) -> done.run()));

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.manager.http.Request;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -14,24 +14,24 @@ import org.jspecify.annotations.Nullable;
 
 /** A request that has a route, and the answer that is made for it. Used by one thread at a time. */
 final class Exchange {
-    private final Request request;
+    private final RestRequest request;
     private final Map<String, String> pathParams;
     private final Caller caller;
     private final Map<String, String> headers;
     private int status = 200;
     private byte[] body = new byte[0];
-    private @Nullable Consumer<Response.Output> stream;
+    private @Nullable Consumer<RestResponse.StreamOutput> stream;
     private CompletionStage<?> answered = CompletableFuture.completedFuture(null);
 
     /** @param headers those of the answer, which a refusal has too */
-    Exchange(Request request, Map<String, String> pathParams, Caller caller, Map<String, String> headers) {
+    Exchange(RestRequest request, Map<String, String> pathParams, Caller caller, Map<String, String> headers) {
         this.headers = headers;
         this.request = request;
         this.pathParams = pathParams;
         this.caller = caller;
     }
 
-    Request request() {
+    RestRequest request() {
         return request;
     }
 
@@ -53,7 +53,7 @@ final class Exchange {
         return cookie(request, name);
     }
 
-    static @Nullable String cookie(Request request, String name) {
+    static @Nullable String cookie(RestRequest request, String name) {
         return valueOf(name, request.headers().apply("Cookie"), "; *");
     }
 
@@ -97,7 +97,7 @@ final class Exchange {
         body = bytes;
     }
 
-    void stream(Consumer<Response.Output> source) {
+    void stream(Consumer<RestResponse.StreamOutput> source) {
         stream = source;
     }
 
@@ -106,7 +106,7 @@ final class Exchange {
         answered = stage;
     }
 
-    CompletionStage<Response> response() {
-        return answered.thenApply(done -> new Response(status, Map.of(), body, stream));
+    CompletionStage<RestResponse> response() {
+        return answered.thenApply(done -> new RestResponse(status, Map.of(), body, stream));
     }
 }

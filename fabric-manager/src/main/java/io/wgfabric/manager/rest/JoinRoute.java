@@ -38,7 +38,9 @@ final class JoinRoute {
                 joined.whenComplete((answer, failure) -> {
                     metrics.joined(failure, System.nanoTime() - began);
                     if (failure == null) {
-                        exchange.request().connection().known(answer.node().id().text());
+                        exchange.request()
+                                .connection()
+                                .markAuthenticated(answer.node().id().text());
                     }
                 }),
                 200,

@@ -33,7 +33,7 @@ final class Probes {
     /** The time of the last probe that was answered; null before the first. */
     private @Nullable Long answered;
 
-    /** @param stream sends a probe; see {@link io.wgfabric.manager.http.Response.Output#probe} */
+    /** @param stream sends a probe; see {@link io.wgfabric.manager.http.RestResponse.StreamOutput#probe} */
     Probes(Supplier<BooleanSupplier> stream) {
         this.stream = stream;
     }

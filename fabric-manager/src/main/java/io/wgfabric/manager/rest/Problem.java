@@ -21,8 +21,8 @@ import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestResponse;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedSet;
@@ -71,7 +71,7 @@ public record Problem(
             case 404 -> of(404, NOT_FOUND, "there is no such path");
             case 405 -> of(405, METHOD_NOT_ALLOWED, "this path does not take this method");
             case 408 -> of(408, TOO_SLOW, "the request took too long to arrive");
-            case 413 -> of(413, TOO_LARGE, "a request has at most " + Handler.MAX_BODY + " bytes");
+            case 413 -> of(413, TOO_LARGE, "a request has at most " + RequestHandler.MAX_BODY_BYTES + " bytes");
             case 414 -> of(414, URI_TOO_LONG, "the path is too long");
             case 431 ->
                 of(
@@ -185,10 +185,10 @@ public record Problem(
     }
 
     /** Returns this problem as a response. */
-    public Response response() {
+    public RestResponse response() {
         Map<String, String> headers = new LinkedHashMap<>(headers());
         headers.put("Content-Type", MEDIA_TYPE);
-        return new Response(status, headers, Json.mapper().writeValueAsBytes(this), null);
+        return new RestResponse(status, headers, Json.mapper().writeValueAsBytes(this), null);
     }
 
     /** Returns the headers that are sent with the problem. */

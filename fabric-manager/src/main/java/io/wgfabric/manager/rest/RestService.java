@@ -4,9 +4,9 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.manager.RateLimiter;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.Request;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;
@@ -25,7 +25,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The REST interface of a manager, without a server: it finds the route of a request, admits its caller, and answers. Thread-safe. */
-public final class RestService implements Handler, AutoCloseable {
+public final class RestService implements RequestHandler, AutoCloseable {
     /** The most bytes of headers that the standalone server takes. */
     public static final int MAX_HEADERS = 8 << 10;
 
@@ -85,7 +85,7 @@ public final class RestService implements Handler, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Response> handle(Request request) {
+    public CompletionStage<RestResponse> handle(RestRequest request) {
         Map<String, String> headers = new LinkedHashMap<>();
         // These make a browser take an answer for nothing but data, should it ever be made to show one.
         headers.put("X-Content-Type-Options", "nosniff");
@@ -97,12 +97,12 @@ public final class RestService implements Handler, AutoCloseable {
                 .exceptionally(failure -> refuse(request, failure))
                 .thenApply(response -> {
                     headers.putAll(response.headers());
-                    return new Response(response.status(), headers, response.body(), response.stream());
+                    return new RestResponse(response.status(), headers, response.body(), response.stream());
                 });
     }
 
-    private CompletionStage<Response> route(Request request, Map<String, String> headers) {
-        if (request.body().length > MAX_BODY) {
+    private CompletionStage<RestResponse> route(RestRequest request, Map<String, String> headers) {
+        if (request.body().length > MAX_BODY_BYTES) {
             throw new ProblemException(Problem.ofHttp(413));
         }
         Router.Match match = router.find(request.method(), request.path());
@@ -119,7 +119,7 @@ public final class RestService implements Handler, AutoCloseable {
         return CompletableFuture.completedFuture(match)
                 .thenComposeAsync(
                         found -> enter(request, found, authorization, session, headers),
-                        door.executorFor(authorization, session, request.from()))
+                        door.executorFor(authorization, session, request.remoteAddress()))
                 .exceptionally(failure -> refuse(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null) {
@@ -130,15 +130,19 @@ public final class RestService implements Handler, AutoCloseable {
                 });
     }
 
-    private CompletionStage<Response> enter(
-            Request request,
+    private CompletionStage<RestResponse> enter(
+            RestRequest request,
             Router.Match match,
             @Nullable String authorization,
             @Nullable String session,
             Map<String, String> headers) {
         Route route = match.route();
         Caller caller = door.identify(
-                request.certificates(), authorization, session, request.from(), UNLIMITED.contains(route.path()));
+                request.certificates(),
+                authorization,
+                session,
+                request.remoteAddress(),
+                UNLIMITED.contains(route.path()));
         Exchange exchange = new Exchange(request, match.parameters(), caller, headers);
         if (session != null && caller instanceof Caller.Staff) {
             door.requireOwnPage(exchange, caller, route.name());
@@ -152,13 +156,13 @@ public final class RestService implements Handler, AutoCloseable {
         }
         String whose = caller.id();
         if (whose != null) {
-            request.connection().known(whose);
+            request.connection().markAuthenticated(whose);
         }
         route.handler().accept(exchange);
         return exchange.response();
     }
 
-    private Response refuse(Request request, Throwable failure) {
+    private RestResponse refuse(RestRequest request, Throwable failure) {
         Problem problem = Problem.of(failure);
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, request + " failed", Problem.unwrap(failure));
@@ -167,7 +171,7 @@ public final class RestService implements Handler, AutoCloseable {
     }
 
     /** Counts a refusal, also one that the server makes by itself, and returns its response. */
-    public Response refuse(Problem problem) {
+    public RestResponse refuse(Problem problem) {
         metrics.refused(problem.slug());
         return problem.response();
     }

@@ -4,7 +4,7 @@ import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RestResponse;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Objects;
@@ -36,16 +36,17 @@ final class WatchRoute {
         if (exchange.request().method().equals(Route.GET)) {
             X509Certificate shown = Objects.requireNonNull(exchange.request().certificates())[0];
             int authority = hub.authorityOf(shown);
-            exchange.request().connection().unlimit();
+            exchange.request().connection().disableTimeout();
             exchange.stream(output ->
                     serve(member.node().id(), told, shown.getNotAfter().toInstant(), authority, output));
         }
     }
 
-    private void serve(NodeId node, Announcement.Told told, Instant expires, int authority, Response.Output output) {
+    private void serve(
+            NodeId node, Announcement.Told told, Instant expires, int authority, RestResponse.StreamOutput output) {
         Watcher watcher =
                 new Watcher(node, told, expires, authority, output, hub.writers(), metrics::told, hub::remove);
-        output.onGone(watcher::end);
+        output.onDisconnect(watcher::end);
         hub.add(watcher);
     }
 

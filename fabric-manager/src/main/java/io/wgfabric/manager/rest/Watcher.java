@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.NodeId;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RestResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -23,7 +23,7 @@ final class Watcher {
     private final NodeId node;
     private final Instant expires;
     private final int authority;
-    private final Response.Output output;
+    private final RestResponse.StreamOutput output;
     private final Probes probes;
     private final Executor writers;
     private final LongConsumer onTold;
@@ -66,7 +66,7 @@ final class Watcher {
             Announcement.Told told,
             Instant expires,
             int authority,
-            Response.Output output,
+            RestResponse.StreamOutput output,
             Executor writers,
             LongConsumer onTold,
             Consumer<Watcher> onEnd) {

@@ -15,7 +15,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RestResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -67,7 +67,7 @@ class WatcherTest {
     }
 
     private Watcher watcher(Announcement.Told told) {
-        Response.Output output = new Response.Output() {
+        RestResponse.StreamOutput output = new RestResponse.StreamOutput() {
             @Override
             public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> done) {
                 receive(bytes);

@@ -56,10 +56,10 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
     }
 
     /** Returns what hears from the handler about the connection of a request. */
-    static io.wgfabric.manager.http.Request.Connection of(Request request) {
+    static io.wgfabric.manager.http.RestRequest.Connection of(Request request) {
         return request.getAttribute(ASKED) instanceof Asked asked
                 ? asked
-                : io.wgfabric.manager.http.Request.Connection.ANY;
+                : io.wgfabric.manager.http.RestRequest.Connection.NOOP;
     }
 
     /** Returns the number of connections that have shown no credential. */
@@ -132,7 +132,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
     }
 
     /** A request that is under way. */
-    private final class Asked implements io.wgfabric.manager.http.Request.Connection {
+    private final class Asked implements io.wgfabric.manager.http.RestRequest.Connection {
         private final Client client;
         private final Scheduler.Task deadline;
         private int heldKib;
@@ -144,17 +144,17 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         }
 
         @Override
-        public void known(String id) {
+        public void markAuthenticated(String id) {
             client.known(id);
         }
 
         @Override
-        public void unlimit() {
+        public void disableTimeout() {
             deadline.cancel();
         }
 
         @Override
-        public synchronized boolean hold(int bytes) {
+        public synchronized boolean tryReserve(int bytes) {
             int kib = bytes / 1024;
             if (over || !unread.take(client.address, kib)) {
                 return false;

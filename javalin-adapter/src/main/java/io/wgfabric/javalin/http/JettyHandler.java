@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.Request;
-import io.wgfabric.manager.http.Response;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.Problem;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -24,18 +24,19 @@ import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the requests below a path to a {@link Handler} once their bodies are there, and all others to Javalin. A client
+ * Gives the requests below a path to a {@link RequestHandler} once their bodies are there, and all others to Javalin. A client
  * that sends or reads slowly holds no thread, which Javalin's own routes cannot promise; one that sends for too long is
  * refused, however little it pauses.
  */
 final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     private final String prefix;
-    private final Handler handler;
+    private final RequestHandler handler;
     private final Duration limit;
     private final SourceCount gathering;
-    private final Function<Problem, Response> refusals;
+    private final Function<Problem, RestResponse> refusals;
 
-    JettyHandler(String prefix, Handler handler, ConnectionLimits limits, Function<Problem, Response> refusals) {
+    JettyHandler(
+            String prefix, RequestHandler handler, ConnectionLimits limits, Function<Problem, RestResponse> refusals) {
         this.prefix = prefix;
         this.handler = handler;
         this.refusals = refusals;
@@ -52,7 +53,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         Call call = new Call(in, out, callback);
         if (HttpMethod.GET.is(in.getMethod()) || HttpMethod.HEAD.is(in.getMethod()) || in.getLength() == 0) {
             pass(call, new byte[0]);
-        } else if (in.getLength() > Handler.MAX_BODY) {
+        } else if (in.getLength() > RequestHandler.MAX_BODY_BYTES) {
             refuse(call, 413);
         } else {
             gather(call);
@@ -62,7 +63,9 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
 
     private void gather(Call call) {
         String from = call.from();
-        long most = call.in().getLength() < 0 ? Handler.MAX_BODY : call.in().getLength();
+        long most = call.in().getLength() < 0
+                ? RequestHandler.MAX_BODY_BYTES
+                : call.in().getLength();
         int kib = (int) (most / 1024) + 1;
         if (!gathering.take(from, kib)) {
             refuse(call, 503);
@@ -72,7 +75,9 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         // The body is copied: a buffer from asByteBufferAsync is back in the pool by then, and gets another request's
         // bytes.
         Content.Source.asByteArrayAsync(
-                call.in(), Handler.MAX_BODY, Promise.Invocable.from(InvocationType.NON_BLOCKING, (bytes, failure) -> {
+                call.in(),
+                RequestHandler.MAX_BODY_BYTES,
+                Promise.Invocable.from(InvocationType.NON_BLOCKING, (bytes, failure) -> {
                     if (failure == null) {
                         body.complete(bytes);
                     } else {
@@ -122,13 +127,13 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
 
     /** One request and its response, as Jetty has them. */
     record Call(org.eclipse.jetty.server.Request in, org.eclipse.jetty.server.Response out, Callback callback)
-            implements Response.Output {
+            implements RestResponse.StreamOutput {
         String from() {
             return org.eclipse.jetty.server.Request.getRemoteAddr(in);
         }
 
-        Request request(byte[] body) {
-            return new Request(
+        RestRequest request(byte[] body) {
+            return new RestRequest(
                     in.getMethod(),
                     in.getHttpURI().getPath(),
                     in.getHttpURI().getQuery(),
@@ -151,7 +156,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                     : in.getHeaders().get(name);
         }
 
-        void send(Response response) {
+        void send(RestResponse response) {
             out.setStatus(response.status());
             response.headers().forEach(out.getHeaders()::put);
             if (response.stream() == null) {
@@ -176,14 +181,14 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         }
 
         @Override
-        public void onGone(Consumer<Throwable> listener) {
+        public void onDisconnect(Consumer<Throwable> listener) {
             in.addFailureListener(listener);
         }
 
         @Override
         public BooleanSupplier probe() {
             if (!(in.getConnectionMetaData().getConnection() instanceof HTTP2Connection connection)) {
-                return Response.Output.super.probe();
+                return RestResponse.StreamOutput.super.probe();
             }
             long before = connection.getBytesIn();
             connection.getSession().ping(new PingFrame(false), Callback.NOOP);

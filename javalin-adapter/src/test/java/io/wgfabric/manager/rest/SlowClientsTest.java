@@ -253,7 +253,7 @@ class SlowClientsTest {
     /** @param bodies the bodies of unknown length that one source may send at once */
     private static ConnectionLimits few(int newcomers, int bodies) {
         Duration ages = Duration.ofMinutes(5);
-        int kib = RestService.MAX_BODY / 1024 + 1;
+        int kib = RestService.MAX_BODY_BYTES / 1024 + 1;
         return new ConnectionLimits(
                 ages,
                 ages,

@@ -100,7 +100,7 @@ class TransportTest {
 
     @Test
     void bodyBeyondTheLimitIsRefused() throws Exception {
-        String large = "\"" + "x".repeat(RestService.MAX_BODY) + "\"";
+        String large = "\"" + "x".repeat(RestService.MAX_BODY_BYTES) + "\"";
 
         assertEquals(
                 "too-large", manager.nobody().ask("POST", "/v1/join", large).slug());

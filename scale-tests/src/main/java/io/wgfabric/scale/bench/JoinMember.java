@@ -14,8 +14,8 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.manager.EmbeddedManager;
-import io.wgfabric.manager.http.Handler;
-import io.wgfabric.manager.http.JdkHandler;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -51,9 +51,9 @@ public final class JoinMember implements Front.Member {
                 .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")))
                 .start();
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
-        server.setHttpsConfigurator(JdkHandler.tls(manager.tls().context()));
+        server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.setExecutor(Executors.newFixedThreadPool(8));
-        server.createContext(Handler.API, new JdkHandler(manager.handler()));
+        server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.start();
         EmbeddedFabric fabric = manager.ready().join();
         RequestId request = new RequestId(plan.id());

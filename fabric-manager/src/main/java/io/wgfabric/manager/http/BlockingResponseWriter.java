@@ -12,39 +12,43 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a response through a server whose writes block. A thread is needed only during a write, so a thousand streams
- * share a few. A write that must end is interrupted, which is the only way to stop one in the JDK's server.
+ * Writes a response through an HTTP server with blocking I/O. A thread is held only during a write, so many streams
+ * share a small pool. Writes are aborted by interruption, the only way to stop one in the JDK's HTTP server.
  */
-final class BlockingOutput implements Response.Output {
+final class BlockingResponseWriter implements RestResponse.StreamOutput {
     private static final int THREADS = 64;
-    private static final long WRITE_SECONDS = 60;
-    private static final ThreadPoolExecutor WRITERS = writers();
+    private static final long WRITE_TIMEOUT_SECONDS = 60;
+    private static final ThreadPoolExecutor WRITERS = newWriterPool();
 
-    /** The server's side of one response. Its methods block, and are called one after the other. */
-    interface Line {
-        /** @param length of the body in bytes; -1 for a stream */
-        OutputStream open(Response response, int length) throws IOException;
+    /** The HTTP server's side of one response. Methods block and are called sequentially. */
+    interface ResponseChannel {
+        /**
+         * Starts the response.
+         *
+         * @param length the body length in bytes, or -1 for a stream
+         */
+        OutputStream open(RestResponse response, int length) throws IOException;
 
         void close();
     }
 
-    private final Line line;
-    private final Response response;
+    private final ResponseChannel channel;
+    private final RestResponse response;
     private @Nullable OutputStream out;
 
-    /** The writing and the end of the line are guarded by this object, as are the next two fields. */
+    /** Whether a write is pending. This field, the next two and closing the channel are guarded by {@code this}. */
     private boolean writing;
 
     private @Nullable Thread writer;
     private boolean ended;
 
-    private BlockingOutput(Line line, Response response) {
-        this.line = line;
+    private BlockingResponseWriter(ResponseChannel channel, RestResponse response) {
+        this.channel = channel;
         this.response = response;
     }
 
-    /** The queue has at most one task for each request, and the server limits those. */
-    private static ThreadPoolExecutor writers() {
+    /** Creates the writer pool. Its queue holds at most one task per request, and the server limits requests. */
+    private static ThreadPoolExecutor newWriterPool() {
         ThreadPoolExecutor writers =
                 new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                     Thread thread = new Thread(task, "fabric-write");
@@ -55,9 +59,9 @@ final class BlockingOutput implements Response.Output {
         return writers;
     }
 
-    /** Sends a response and closes the line; returns at once. */
-    static void send(Response response, Line line) {
-        BlockingOutput output = new BlockingOutput(line, response);
+    /** Sends a response and closes the channel, asynchronously. */
+    static void send(RestResponse response, ResponseChannel channel) {
+        BlockingResponseWriter output = new BlockingResponseWriter(channel, response);
         if (response.stream() == null) {
             output.write(ByteBuffer.wrap(response.body()), true, output::end);
         } else {
@@ -66,19 +70,19 @@ final class BlockingOutput implements Response.Output {
     }
 
     @Override
-    public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> done) {
+    public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> callback) {
         synchronized (this) {
             if (ended) {
                 return;
             }
             writing = true;
         }
-        // The timeout is set on a copy: a future that is over before its task begins skips that task, which closes the
-        // line.
+        // Set the timeout on a copy: a future that completes before its task starts skips the task, and the task is
+        // what closes the channel.
         var unused = CompletableFuture.runAsync(() -> writeNow(bytes), WRITERS)
                 .copy()
-                .orTimeout(WRITE_SECONDS, TimeUnit.SECONDS)
-                .whenComplete((sent, failure) -> done.accept(failure));
+                .orTimeout(WRITE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .whenComplete((sent, failure) -> callback.accept(failure));
     }
 
     private void writeNow(ByteBuffer bytes) {
@@ -92,7 +96,7 @@ final class BlockingOutput implements Response.Output {
         }
         try {
             if (out == null) {
-                out = line.open(response, response.stream() == null ? copy.length : -1);
+                out = channel.open(response, response.stream() == null ? copy.length : -1);
             }
             if (copy.length > 0) {
                 out.write(copy);
@@ -101,14 +105,14 @@ final class BlockingOutput implements Response.Output {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            if (leave()) {
-                line.close();
+            if (finishWrite()) {
+                channel.close();
             }
         }
     }
 
-    /** Returns whether the response was ended during the write. */
-    private synchronized boolean leave() {
+    /** Marks the write as finished and returns whether the response was ended in the meantime. */
+    private synchronized boolean finishWrite() {
         writer = null;
         writing = false;
         return ended;
@@ -120,7 +124,7 @@ final class BlockingOutput implements Response.Output {
         if (writer != null) {
             writer.interrupt();
         } else if (!writing) {
-            WRITERS.execute(line::close);
+            WRITERS.execute(channel::close);
         }
     }
 }

@@ -14,15 +14,15 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
-/** Serves a {@link Handler} in the JDK's own server, the module {@code jdk.httpserver}. Thread-safe. */
-public final class JdkHandler implements HttpHandler {
-    private final Handler handler;
+/** Serves a {@link RequestHandler} in the JDK's built-in HTTP server (module {@code jdk.httpserver}). Thread-safe. */
+public final class JdkHttpServerAdapter implements HttpHandler {
+    private final RequestHandler handler;
 
-    public JdkHandler(Handler handler) {
+    public JdkHttpServerAdapter(RequestHandler handler) {
         this.handler = handler;
     }
 
-    /** Returns the settings of TLS that an {@link HttpsServer} needs: version 1.3, and clients may show a certificate. */
+    /** Returns the TLS settings that an {@link HttpsServer} needs: TLS 1.3 with optional client certificates. */
     public static HttpsConfigurator tls(SSLContext context) {
         return new HttpsConfigurator(context) {
             @Override
@@ -37,16 +37,17 @@ public final class JdkHandler implements HttpHandler {
 
     @Override
     public void handle(HttpExchange exchange) throws IOException {
-        Request request = new Request(
+        RestRequest request = new RestRequest(
                 exchange.getRequestMethod(),
                 exchange.getRequestURI().getRawPath(),
                 exchange.getRequestURI().getRawQuery(),
                 exchange.getRequestHeaders()::getFirst,
-                exchange.getRequestBody().readNBytes(Handler.MAX_BODY + 1),
+                exchange.getRequestBody().readNBytes(RequestHandler.MAX_BODY_BYTES + 1),
                 exchange.getRemoteAddress().getAddress().getHostAddress(),
                 certificates(exchange),
-                Request.Connection.ANY);
-        handler.handle(request).thenAccept(response -> BlockingOutput.send(response, new Line(exchange)));
+                RestRequest.Connection.NOOP);
+        handler.handle(request)
+                .thenAccept(response -> BlockingResponseWriter.send(response, new ExchangeChannel(exchange)));
     }
 
     private static X509Certificate @Nullable [] certificates(HttpExchange exchange) {
@@ -60,12 +61,12 @@ public final class JdkHandler implements HttpHandler {
         }
     }
 
-    private record Line(HttpExchange exchange) implements BlockingOutput.Line {
+    private record ExchangeChannel(HttpExchange exchange) implements BlockingResponseWriter.ResponseChannel {
         @Override
-        public OutputStream open(Response response, int length) throws IOException {
+        public OutputStream open(RestResponse response, int length) throws IOException {
             response.headers().forEach(exchange.getResponseHeaders()::set);
             boolean empty = length == 0 || exchange.getRequestMethod().equals("HEAD");
-            // This server takes -1 for no body, and 0 for one in chunks.
+            // The JDK server uses -1 for no body and 0 for a chunked body.
             exchange.sendResponseHeaders(response.status(), empty ? -1 : Math.max(0, length));
             return empty ? OutputStream.nullOutputStream() : exchange.getResponseBody();
         }

@@ -1,0 +1,16 @@
+package io.wgfabric.manager.http;
+
+import java.util.concurrent.CompletionStage;
+
+/** Handles requests from agents, operators and other managers, independently of the HTTP server. Thread-safe. */
+@FunctionalInterface
+public interface RequestHandler {
+    /** Maximum request body size in bytes. A server reads at most one more byte, so that the handler can reject it. */
+    int MAX_BODY_BYTES = 64 << 10;
+
+    /** Prefix of all paths that agents, managers and the {@code fabric} CLI use. */
+    String API_PREFIX = "/v1/";
+
+    /** Handles a request. Never blocks or fails: errors are returned as problem responses (RFC 9457). */
+    CompletionStage<RestResponse> handle(RestRequest request);
+}

@@ -1,0 +1,50 @@
+package io.wgfabric.manager.http;
+
+import java.security.cert.X509Certificate;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP request whose body has been fully received.
+ *
+ * @param path the raw, percent-encoded path
+ * @param query the raw query string, or null if there is none
+ * @param headers looks up a header case-insensitively, returning null if absent; provides {@code Host} for HTTP/2 too
+ * @param remoteAddress the client's IP address
+ * @param certificates the client's TLS certificate chain, leaf first, or null if there is none. The server must
+ *     terminate TLS itself, because only the handshake proves possession of the key
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record RestRequest(
+        String method,
+        String path,
+        @Nullable String query,
+        Function<String, @Nullable String> headers,
+        byte[] body,
+        String remoteAddress,
+        X509Certificate @Nullable [] certificates,
+        Connection connection) {
+
+    /** Callbacks through which the handler informs a server that enforces connection limits. */
+    public interface Connection {
+        /** A connection that ignores all callbacks. */
+        Connection NOOP = new Connection() {};
+
+        /** Reports that the client authenticated as the given node or operator. */
+        default void markAuthenticated(String id) {}
+
+        /** Disables the timeout for the current response. */
+        default void disableTimeout() {}
+
+        /** Reserves buffer space until the client has read the response, and returns whether it was available. */
+        default boolean tryReserve(int bytes) {
+            return true;
+        }
+    }
+
+    /** Omits the headers and body, which contain secrets. */
+    @Override
+    public String toString() {
+        return method + " " + path;
+    }
+}
