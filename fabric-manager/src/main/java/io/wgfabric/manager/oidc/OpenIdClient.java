@@ -58,22 +58,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks with one identity provider as a public client; Nimbus' library does the protocol and the checks. Each call
- * blocks for at most 10 seconds a request. A refusal is a {@link SignInRefusedException}; any other {@link IOException}
- * says that the provider gave no answer that can be used. No message has a token in it. Thread-safe.
+ * OpenID Connect public client for one identity provider, built on the Nimbus SDK. Calls block for at most 10 seconds
+ * per request. A rejection throws {@link SignInRejectedException}; any other {@link IOException} means that the
+ * provider returned no usable response. Messages never contain tokens. Thread-safe.
  */
 public final class OpenIdClient {
     private static final int TIMEOUT_MILLIS = 5_000;
-    private static final int MAX_KEYS_BYTES = 256 << 10;
+    private static final int MAX_JWKS_BYTES = 256 << 10;
 
-    /** The longest time that a person gets to confirm a device, whatever the provider allows. */
+    /** Maximum time for a user to confirm a device sign-in, even if the provider allows more. */
     private static final long MAX_DEVICE_SECONDS = 900;
 
-    /** The seconds by which a provider's "slow down" lengthens the pause (RFC 8628 section 3.5). */
-    private static final long SLOWER_SECONDS = 5;
+    /** Increase in the polling interval after a {@code slow_down} response (RFC 8628 section 3.5). */
+    private static final long SLOW_DOWN_SECONDS = 5;
 
-    /** @param refresh null if the provider gives none; then a sign-in ends with its ID token */
-    public record Tokens(String id, @Nullable String refresh) {
+    /**
+     * The tokens that the provider issued.
+     *
+     * @param refreshToken null if none was issued; the sign-in then expires with the ID token
+     */
+    public record Tokens(String idToken, @Nullable String refreshToken) {
         @Override
         public String toString() {
             return "Tokens";
@@ -81,31 +85,31 @@ public final class OpenIdClient {
     }
 
     /**
-     * The contents of a genuine ID token.
+     * The claims of a verified ID token.
      *
-     * @param subject the provider's lasting id of the person
-     * @param name his name for people, in printable ASCII
+     * @param subject the provider's stable ID for the user
+     * @param name the user's display name, in printable ASCII
      */
-    public record Claims(String subject, String name, List<String> groups, Instant issued, Instant expires) {}
+    public record Claims(String subject, String name, List<String> groups, Instant issuedAt, Instant expiresAt) {}
 
     /**
-     * One sign-in of a browser. All its values follow from a secret in the browser's cookie, so that a manager keeps
-     * nothing for strangers.
+     * One browser sign-in attempt. All values are derived from a secret in the browser's cookie, so managers store no
+     * state for unauthenticated clients.
      *
-     * @param page the page to which the provider sends the browser back
+     * @param redirectUri the page to which the provider redirects the browser
      */
-    public record Attempt(String secret, URI page) {
+    public record SignInAttempt(String secret, URI redirectUri) {
         private String derive(String purpose) {
             return Bytes.sha256((purpose + "\n" + secret).getBytes(StandardCharsets.UTF_8))
                     .hex();
         }
 
-        /** Returns the {@code state} with which the browser must come back (RFC 6749 section 10.12). */
+        /** Returns the {@code state} that the redirect must carry (RFC 6749 section 10.12). */
         public String state() {
             return derive("state");
         }
 
-        /** Returns the {@code nonce} that the ID token must have. */
+        /** Returns the {@code nonce} that the ID token must contain. */
         public String nonce() {
             return derive("nonce");
         }
@@ -116,31 +120,31 @@ public final class OpenIdClient {
 
         @Override
         public String toString() {
-            return "Attempt[" + page + "]";
+            return "Attempt[" + redirectUri + "]";
         }
     }
 
     private final OIDCProviderMetadata provider;
-    private final ClientID client;
+    private final ClientID clientId;
     private final IDTokenValidator validator;
 
-    private OpenIdClient(OIDCProviderMetadata provider, ClientID client) throws IOException {
+    private OpenIdClient(OIDCProviderMetadata provider, ClientID clientId) throws IOException {
         this.provider = provider;
-        this.client = client;
+        this.clientId = clientId;
         JWKSource<SecurityContext> keys = JWKSourceBuilder.<SecurityContext>create(
-                        safe(provider.getJWKSetURI(), "keys").toURL(),
-                        new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_KEYS_BYTES))
+                        requireSecure(provider.getJWKSetURI(), "keys").toURL(),
+                        new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_JWKS_BYTES))
                 .refreshAheadCache(false)
                 .build();
         validator = new IDTokenValidator(
                 provider.getIssuer(),
-                client,
+                clientId,
                 new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, keys),
                 null);
     }
 
-    /** Asks a provider where its endpoints are (OpenID Connect Discovery 1.0 section 4). */
-    public static OpenIdClient discover(String issuer, String client) throws IOException {
+    /** Discovers a provider's endpoints (OpenID Connect Discovery 1.0 section 4). */
+    public static OpenIdClient discover(String issuer, String clientId) throws IOException {
         if (!IdentityProvider.isSecureUrl(issuer)) {
             throw new IOException("the identity provider " + issuer + " is not reached by https");
         }
@@ -148,15 +152,15 @@ public final class OpenIdClient {
         try {
             metadata = OIDCProviderMetadata.resolve(new Issuer(issuer), TIMEOUT_MILLIS, TIMEOUT_MILLIS);
         } catch (GeneralException | IOException e) {
-            throw failed(issuer, e.getMessage());
+            throw providerError(issuer, e.getMessage());
         }
-        return new OpenIdClient(metadata, new ClientID(client));
+        return new OpenIdClient(metadata, new ClientID(clientId));
     }
 
-    /** Returns the provider's page at which a browser signs in (authorization code with PKCE, RFC 7636). */
-    public URI authorization(Attempt attempt, List<String> scopes) throws IOException {
-        return new AuthenticationRequest.Builder(ResponseType.CODE, scope(scopes), client, attempt.page())
-                .endpointURI(safe(provider.getAuthorizationEndpointURI(), "browsers"))
+    /** Returns the provider's browser sign-in URL (authorization code flow with PKCE, RFC 7636). */
+    public URI authorizationUri(SignInAttempt attempt, List<String> scopes) throws IOException {
+        return new AuthenticationRequest.Builder(ResponseType.CODE, scope(scopes), clientId, attempt.redirectUri())
+                .endpointURI(requireSecure(provider.getAuthorizationEndpointURI(), "browsers"))
                 .state(new State(attempt.state()))
                 .nonce(new Nonce(attempt.nonce()))
                 .codeChallenge(attempt.verifier(), CodeChallengeMethod.S256)
@@ -164,78 +168,81 @@ public final class OpenIdClient {
                 .toURI();
     }
 
-    /** Exchanges the code with which a browser came back. */
-    public Tokens redeem(Attempt attempt, String code) throws IOException {
-        return tokens(ask(new AuthorizationCodeGrant(new AuthorizationCode(code), attempt.page(), attempt.verifier())));
+    /** Exchanges an authorization code for tokens. */
+    public Tokens redeem(SignInAttempt attempt, String code) throws IOException {
+        return extractTokens(requestTokens(
+                new AuthorizationCodeGrant(new AuthorizationCode(code), attempt.redirectUri(), attempt.verifier())));
     }
 
-    /** Asks for new tokens, which the provider gives only while the account is open. */
+    /** Refreshes the tokens. The provider allows this only while the account is enabled. */
     public Tokens refresh(String refreshToken) throws IOException {
-        Tokens next = tokens(ask(new RefreshTokenGrant(new RefreshToken(refreshToken))));
-        return next.refresh() == null ? new Tokens(next.id(), refreshToken) : next;
+        Tokens refreshed = extractTokens(requestTokens(new RefreshTokenGrant(new RefreshToken(refreshToken))));
+        return refreshed.refreshToken() == null ? new Tokens(refreshed.idToken(), refreshToken) : refreshed;
     }
 
     /**
-     * Signs a terminal in (RFC 8628). Blocks until the person has confirmed it in any browser, for at most 15 minutes.
+     * Signs in with the device authorization flow (RFC 8628). Blocks until the user confirms in a browser, for at most
+     * 15 minutes.
      *
-     * @param show gets the page to open, and the code to enter or compare there
+     * @param prompt receives the URL to open and the code to enter or compare there
      */
-    public Tokens signInDevice(List<String> scopes, BiConsumer<URI, String> show)
+    public Tokens signInDevice(List<String> scopes, BiConsumer<URI, String> prompt)
             throws IOException, InterruptedException {
         DeviceAuthorizationSuccessResponse device = authorizeDevice(scopes);
-        show.accept(
+        prompt.accept(
                 Objects.requireNonNullElse(device.getVerificationURIComplete(), device.getVerificationURI()),
                 device.getUserCode().getValue());
-        long pause = Math.max(1, device.getInterval());
-        for (long waited = pause; waited < Math.min(device.getLifetime(), MAX_DEVICE_SECONDS); waited += pause) {
-            TimeUnit.SECONDS.sleep(pause);
-            TokenResponse answer = ask(new DeviceCodeGrant(device.getDeviceCode()));
-            ErrorObject error =
-                    answer.indicatesSuccess() ? null : answer.toErrorResponse().getErrorObject();
+        long interval = Math.max(1, device.getInterval());
+        for (long waited = interval; waited < Math.min(device.getLifetime(), MAX_DEVICE_SECONDS); waited += interval) {
+            TimeUnit.SECONDS.sleep(interval);
+            TokenResponse response = requestTokens(new DeviceCodeGrant(device.getDeviceCode()));
+            ErrorObject error = response.indicatesSuccess()
+                    ? null
+                    : response.toErrorResponse().getErrorObject();
             if (DeviceAuthorizationGrantError.SLOW_DOWN.equals(error)) {
-                pause += SLOWER_SECONDS;
+                interval += SLOW_DOWN_SECONDS;
             } else if (!DeviceAuthorizationGrantError.AUTHORIZATION_PENDING.equals(error)) {
-                return tokens(answer);
+                return extractTokens(response);
             }
         }
-        throw new SignInRefusedException("nobody confirmed the code in time");
+        throw new SignInRejectedException("nobody confirmed the code in time");
     }
 
     private DeviceAuthorizationSuccessResponse authorizeDevice(List<String> scopes) throws IOException {
-        HTTPRequest request = new DeviceAuthorizationRequest.Builder(client)
+        HTTPRequest request = new DeviceAuthorizationRequest.Builder(clientId)
                 .scope(scope(scopes))
-                .endpointURI(safe(provider.getDeviceAuthorizationEndpointURI(), "terminals"))
+                .endpointURI(requireSecure(provider.getDeviceAuthorizationEndpointURI(), "terminals"))
                 .build()
                 .toHTTPRequest();
         try {
-            DeviceAuthorizationResponse answer = DeviceAuthorizationResponse.parse(send(request));
-            if (!answer.indicatesSuccess()) {
-                throw refused(answer.toErrorResponse().getErrorObject());
+            DeviceAuthorizationResponse response = DeviceAuthorizationResponse.parse(send(request));
+            if (!response.indicatesSuccess()) {
+                throw rejected(response.toErrorResponse().getErrorObject());
             }
-            return answer.toSuccessResponse();
+            return response.toSuccessResponse();
         } catch (GeneralException e) {
-            throw failed(provider.getIssuer(), "its answer cannot be read");
+            throw providerError(provider.getIssuer(), "its answer cannot be read");
         }
     }
 
     /**
-     * Checks an ID token's signature, issuer and audience (OpenID Connect Core 1.0 section 3.1.3.7). It bears clocks
-     * that are a minute apart, so the caller decides by {@link Claims#expires} when it ends.
+     * Verifies an ID token's signature, issuer and audience (OpenID Connect Core 1.0 section 3.1.3.7). One minute of
+     * clock skew is tolerated, so the caller must enforce {@link Claims#expiresAt}.
      *
-     * @param nonce null for a token that no browser has asked for
+     * @param nonce null for a token that was not requested by a browser
      */
     public Claims verify(String idToken, @Nullable String nonce, String groupsClaim) throws IOException {
         IDTokenClaimsSet claims;
         try {
             claims = validator.validate(SignedJWT.parse(idToken), nonce == null ? null : new Nonce(nonce));
         } catch (BadJWTException e) {
-            throw new SignInRefusedException("this token has expired, or was made for something else");
+            throw new SignInRejectedException("this token has expired, or was made for something else");
         } catch (JOSEException | ParseException | BadJOSEException e) {
-            // The keys are fetched again for a key that is not among them, but not for each stranger.
+            // An unknown key ID causes the keys to be fetched again, but this is rate-limited.
             if (e instanceof KeySourceException && !(e instanceof RateLimitReachedException)) {
-                throw failed(provider.getIssuer(), "its keys cannot be fetched");
+                throw providerError(provider.getIssuer(), "its keys cannot be fetched");
             }
-            throw new SignInRefusedException("the identity provider has not signed this token");
+            throw new SignInRejectedException("the identity provider has not signed this token");
         }
         String subject = claims.getSubject().getValue();
         String name = Stream.of("preferred_username", "email")
@@ -251,14 +258,15 @@ public final class OpenIdClient {
                 claims.getExpirationTime().toInstant());
     }
 
-    private TokenResponse ask(AuthorizationGrant grant) throws IOException {
-        HTTPRequest request = new TokenRequest.Builder(safe(provider.getTokenEndpointURI(), "tokens"), client, grant)
+    private TokenResponse requestTokens(AuthorizationGrant grant) throws IOException {
+        HTTPRequest request = new TokenRequest.Builder(
+                        requireSecure(provider.getTokenEndpointURI(), "tokens"), clientId, grant)
                 .build()
                 .toHTTPRequest();
         try {
             return OIDCTokenResponseParser.parse(send(request));
         } catch (GeneralException e) {
-            throw failed(provider.getIssuer(), "its answer cannot be read");
+            throw providerError(provider.getIssuer(), "its answer cannot be read");
         }
     }
 
@@ -270,29 +278,29 @@ public final class OpenIdClient {
         try {
             response = request.send();
         } catch (IOException e) {
-            throw failed(provider.getIssuer(), e.getMessage());
+            throw providerError(provider.getIssuer(), e.getMessage());
         }
         if (response.getStatusCode() >= 500 || response.getStatusCode() == 429) {
-            throw failed(provider.getIssuer(), "status " + response.getStatusCode());
+            throw providerError(provider.getIssuer(), "status " + response.getStatusCode());
         }
         return response;
     }
 
-    private static Tokens tokens(TokenResponse answer) throws SignInRefusedException {
-        if (!(answer instanceof OIDCTokenResponse success)) {
-            throw refused(answer.toErrorResponse().getErrorObject());
+    private static Tokens extractTokens(TokenResponse response) throws SignInRejectedException {
+        if (!(response instanceof OIDCTokenResponse success)) {
+            throw rejected(response.toErrorResponse().getErrorObject());
         }
         OIDCTokens tokens = success.getOIDCTokens();
         if (tokens.getIDTokenString() == null) {
-            throw new SignInRefusedException("the identity provider gave no ID token");
+            throw new SignInRejectedException("the identity provider gave no ID token");
         }
-        RefreshToken refresh = tokens.getRefreshToken();
-        return new Tokens(tokens.getIDTokenString(), refresh == null ? null : refresh.getValue());
+        RefreshToken refreshToken = tokens.getRefreshToken();
+        return new Tokens(tokens.getIDTokenString(), refreshToken == null ? null : refreshToken.getValue());
     }
 
-    private URI safe(@Nullable URI endpoint, String purpose) throws IOException {
+    private URI requireSecure(@Nullable URI endpoint, String purpose) throws IOException {
         if (endpoint == null || !IdentityProvider.isSecureUrl(endpoint.toString())) {
-            throw failed(provider.getIssuer(), "it has no endpoint with https for " + purpose);
+            throw providerError(provider.getIssuer(), "it has no endpoint with https for " + purpose);
         }
         return endpoint;
     }
@@ -301,12 +309,12 @@ public final class OpenIdClient {
         return new Scope(scopes.toArray(String[]::new));
     }
 
-    private static SignInRefusedException refused(ErrorObject error) {
-        return new SignInRefusedException("the identity provider refuses: "
+    private static SignInRejectedException rejected(ErrorObject error) {
+        return new SignInRejectedException("the identity provider refuses: "
                 + (error.getDescription() == null ? error.getCode() : error.getDescription()));
     }
 
-    private static IOException failed(Object issuer, @Nullable String why) {
-        return new IOException("the identity provider " + issuer + " cannot be used: " + why);
+    private static IOException providerError(Object issuer, @Nullable String reason) {
+        return new IOException("the identity provider " + issuer + " cannot be used: " + reason);
     }
 }

@@ -1,4 +1,4 @@
-/** The client of an identity provider, for managers and for commands (OpenID Connect Core 1.0). */
+/** The OpenID Connect client used by managers and the CLI (OpenID Connect Core 1.0). */
 @NullMarked
 package io.wgfabric.manager.oidc;
 

@@ -6,7 +6,7 @@ import io.wgfabric.api.IdentityProvider;
 import io.wgfabric.api.Operator;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.oidc.OpenIdClient;
-import io.wgfabric.manager.oidc.SignInRefusedException;
+import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
@@ -63,8 +63,8 @@ final class People implements AutoCloseable {
         return fabric.view().cluster().map(Cluster::provider);
     }
 
-    private IdentityProvider requireProvider() throws SignInRefusedException {
-        return provider().orElseThrow(() -> new SignInRefusedException("this cluster has no identity provider"));
+    private IdentityProvider requireProvider() throws SignInRejectedException {
+        return provider().orElseThrow(() -> new SignInRejectedException("this cluster has no identity provider"));
     }
 
     private OpenIdClient client(IdentityProvider provider) throws IOException {
@@ -81,7 +81,7 @@ final class People implements AutoCloseable {
         try {
             IdentityProvider provider = requireProvider();
             return caller(provider, client(provider).verify(idToken, null, provider.groupsClaim()), from);
-        } catch (SignInRefusedException e) {
+        } catch (SignInRejectedException e) {
             return new Caller.Nobody(from, e.getMessage());
         } catch (IOException e) {
             throw problem(e);
@@ -89,26 +89,27 @@ final class People implements AutoCloseable {
     }
 
     private Caller.Person caller(IdentityProvider provider, OpenIdClient.Claims claims, String from)
-            throws SignInRefusedException {
+            throws SignInRejectedException {
         if (isOver(provider, claims)) {
-            throw new SignInRefusedException("the token of " + claims.name() + " has expired");
+            throw new SignInRejectedException("the token of " + claims.name() + " has expired");
         }
         Operator.AccessLevel access = provider.accessLevelFor(claims.groups())
-                .orElseThrow(() -> new SignInRefusedException(claims.name()
+                .orElseThrow(() -> new SignInRejectedException(claims.name()
                         + " is in no group that has a role here; ask the admin of the identity provider"));
         return new Caller.Person(claims.subject(), claims.name(), access, from);
     }
 
     private boolean isOver(IdentityProvider provider, OpenIdClient.Claims claims) {
         Instant now = clock.instant();
-        return !now.isBefore(claims.expires()) || !now.isBefore(claims.issued().plus(provider.recheck()));
+        return !now.isBefore(claims.expiresAt())
+                || !now.isBefore(claims.issuedAt().plus(provider.recheck()));
     }
 
     /** Returns the provider's page at which this attempt goes on. */
-    URI authorization(OpenIdClient.Attempt attempt) {
+    URI authorization(OpenIdClient.SignInAttempt attempt) {
         try {
             IdentityProvider provider = requireProvider();
-            return client(provider).authorization(attempt, provider.scopes());
+            return client(provider).authorizationUri(attempt, provider.scopes());
         } catch (IOException e) {
             throw problem(e);
         }
@@ -119,20 +120,20 @@ final class People implements AutoCloseable {
      *
      * @throws ProblemException if the provider refuses or fails, or the person has no role
      */
-    Sessions.Holder redeem(OpenIdClient.Attempt attempt, String code) {
+    Sessions.Holder redeem(OpenIdClient.SignInAttempt attempt, String code) {
         try {
             IdentityProvider provider = requireProvider();
             OpenIdClient client = client(provider);
             OpenIdClient.Tokens tokens = client.redeem(attempt, code);
-            OpenIdClient.Claims claims = client.verify(tokens.id(), attempt.nonce(), provider.groupsClaim());
-            return new SignedIn(caller(provider, claims, "").id(), provider, claims, tokens.refresh());
+            OpenIdClient.Claims claims = client.verify(tokens.idToken(), attempt.nonce(), provider.groupsClaim());
+            return new SignedIn(caller(provider, claims, "").id(), provider, claims, tokens.refreshToken());
         } catch (IOException e) {
             throw problem(e);
         }
     }
 
     private static ProblemException problem(IOException e) {
-        return e instanceof SignInRefusedException
+        return e instanceof SignInRejectedException
                 ? new ProblemException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
                 : new ProblemException(
                         424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; an operator's file works without it");
@@ -170,17 +171,17 @@ final class People implements AutoCloseable {
                 if (!provider.issuer().equals(first.issuer())
                         || !provider.client().equals(first.client())
                         || !provider.groupsClaim().equals(first.groupsClaim())) {
-                    throw new SignInRefusedException("the cluster has another identity provider now");
+                    throw new SignInRejectedException("the cluster has another identity provider now");
                 }
                 String token = refresh;
                 if (token != null && isOver(provider, claims)) {
                     OpenIdClient client = client(provider);
                     OpenIdClient.Tokens tokens = client.refresh(token);
-                    refresh = tokens.refresh();
-                    claims = client.verify(tokens.id(), null, provider.groupsClaim());
+                    refresh = tokens.refreshToken();
+                    claims = client.verify(tokens.idToken(), null, provider.groupsClaim());
                 }
                 return People.this.caller(provider, claims, from);
-            } catch (SignInRefusedException e) {
+            } catch (SignInRejectedException e) {
                 return new Caller.Nobody(from, e.getMessage());
             } catch (IOException e) {
                 throw problem(e);

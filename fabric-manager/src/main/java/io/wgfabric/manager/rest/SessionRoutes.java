@@ -10,7 +10,7 @@ import io.wgfabric.core.wire.ApiResponses.SessionInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInLink;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.oidc.OpenIdClient.Attempt;
+import io.wgfabric.manager.oidc.OpenIdClient.SignInAttempt;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Instant;
@@ -117,7 +117,7 @@ final class SessionRoutes {
             Answers.json(exchange, 200, new SignInOptions(sessionOf(exchange), provider, null));
             return;
         }
-        Attempt attempt = attempt(exchange, Sessions.newSecret());
+        SignInAttempt attempt = attempt(exchange, Sessions.newSecret());
         exchange.header("Set-Cookie", ATTEMPT + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + ATTRIBUTES);
         answers.later(
                 exchange,
@@ -136,9 +136,9 @@ final class SessionRoutes {
                         + core.keyring().cluster() + "." + core.keyring().pin().hex());
     }
 
-    private static Attempt attempt(Exchange exchange, String secret) {
+    private static SignInAttempt attempt(Exchange exchange, String secret) {
         try {
-            return new Attempt(secret, new URI(SameOrigin.origin(exchange) + UiFiles.PATH));
+            return new SignInAttempt(secret, new URI(SameOrigin.origin(exchange) + UiFiles.PATH));
         } catch (URISyntaxException e) {
             throw Answers.invalid("the header Host names no host");
         }
@@ -173,7 +173,7 @@ final class SessionRoutes {
 
     private Sessions.Holder ofProvider(Exchange exchange, SignInRequest body) {
         String secret = exchange.cookie(ATTEMPT);
-        Attempt attempt = secret == null ? null : attempt(exchange, secret);
+        SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
         if (attempt == null
                 || !attempt.state().equals(body.state())
                 || body.code().isBlank()) {

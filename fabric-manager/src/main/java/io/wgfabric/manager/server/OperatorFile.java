@@ -5,7 +5,7 @@ import io.wgfabric.api.Bytes;
 import io.wgfabric.api.ClusterId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.oidc.OpenIdClient;
-import io.wgfabric.manager.oidc.SignInRefusedException;
+import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -70,15 +70,15 @@ public record OperatorFile(
         OpenIdClient.Tokens tokens;
         try {
             tokens = OpenIdClient.discover(signIn.issuer(), signIn.client()).refresh(signIn.refreshToken());
-        } catch (SignInRefusedException e) {
+        } catch (SignInRejectedException e) {
             throw new IOException(e.getMessage() + "; sign in again: fabric operator login", e);
         }
         OperatorFile next = new OperatorFile(
                 cluster,
                 managers,
                 authority,
-                tokens.id(),
-                SignIn.of(signIn.issuer(), signIn.client(), tokens.refresh(), signIn.recheckSeconds()));
+                tokens.idToken(),
+                SignIn.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds()));
         next.write(file);
         return next;
     }

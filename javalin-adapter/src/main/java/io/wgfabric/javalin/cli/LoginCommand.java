@@ -116,8 +116,8 @@ final class LoginCommand implements Callable<Integer> {
                 cluster.cluster(),
                 cluster.managers(),
                 cluster.authority(),
-                tokens.id(),
-                OperatorFile.SignIn.of(offer.issuer(), offer.client(), tokens.refresh(), offer.recheckSeconds()));
+                tokens.idToken(),
+                OperatorFile.SignIn.of(offer.issuer(), offer.client(), tokens.refreshToken(), offer.recheckSeconds()));
         ApiResponses.SessionInfo session =
                 Access.operator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
