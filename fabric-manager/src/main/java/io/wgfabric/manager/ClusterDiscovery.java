@@ -17,7 +17,7 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.Core;
+import io.wgfabric.manager.rest.ManagerContext;
 import io.wgfabric.manager.rest.Problem;
 import io.wgfabric.manager.server.HostPort;
 import java.io.IOException;
@@ -162,7 +162,7 @@ final class ClusterDiscovery {
     }
 
     /** Handles a discovery request on a running manager. */
-    CompletionStage<RestResponse> handle(byte[] body, Core context) {
+    CompletionStage<RestResponse> handle(byte[] body, ManagerContext context) {
         return respond(
                 body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
     }
@@ -175,16 +175,17 @@ final class ClusterDiscovery {
         } catch (CryptoException | JacksonException e) {
             return CompletableFuture.completedFuture(Problem.of(
                             403, Rejection.Reason.NOT_ALLOWED, "it has another secret; give all members the same one")
-                    .response());
+                    .toResponse());
         }
         return responder
                 .apply(request)
                 .thenApply(response -> new RestResponse(
                         200, Map.of("Content-Type", "application/octet-stream"), seal(request.nonce(), response), null))
-                .exceptionally(failure -> Problem.of(failure).response());
+                .exceptionally(failure -> Problem.of(failure).toResponse());
     }
 
-    private static CompletionStage<DiscoveryResponse> admit(DiscoveryRequest request, FabricView view, Core context) {
+    private static CompletionStage<DiscoveryResponse> admit(
+            DiscoveryRequest request, FabricView view, ManagerContext context) {
         Node existing = view.managers().stream()
                 .filter(node -> node.name().text().equals(request.name())
                         || (node.services() != null && node.services().api().equals(request.api())))
@@ -208,7 +209,7 @@ final class ClusterDiscovery {
                 .thenCompose(removed -> issueToken(request, context));
     }
 
-    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, Core context) {
+    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, ManagerContext context) {
         return context.tokens()
                 .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_TTL, 1))
                 .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));

@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.Core;
+import io.wgfabric.manager.rest.ManagerContext;
 import io.wgfabric.manager.rest.Problem;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.AgentMesh;
@@ -165,7 +165,7 @@ public final class EmbeddedManager implements AutoCloseable {
         RestService currentService = service;
         return current.phase() == Phase.READY
                         && currentService != null
-                        && currentService.core().fabric().log().status().leader() == null
+                        && currentService.context().fabric().log().status().leader() == null
                 ? new Status(Phase.NO_LEADER, "it knows no leader; a majority of the members has to run")
                 : current;
     }
@@ -190,12 +190,12 @@ public final class EmbeddedManager implements AutoCloseable {
         boolean isDiscovery = request.method().equals("POST") && request.path().equals(ClusterDiscovery.PATH);
         if (currentService != null) {
             return isDiscovery
-                    ? discovery.handle(request.body(), currentService.core())
+                    ? discovery.handle(request.body(), currentService.context())
                     : currentService.handle(request);
         }
         return isDiscovery && uninitialized
                 ? discovery.handle(request.body(), memberAddresses())
-                : CompletableFuture.completedFuture(Problem.ofHttp(503).response());
+                : CompletableFuture.completedFuture(Problem.ofHttp(503).toResponse());
     }
 
     private List<String> memberAddresses() {
@@ -315,7 +315,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 ReloadableKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 Settings unused) {
-            Core context = restService.core();
+            ManagerContext context = restService.context();
             EmbeddedFabric embedded = new EmbeddedFabric(
                     context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
             if (authorizer != null) {

@@ -6,7 +6,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.manager.rest.OpenTrust;
+import io.wgfabric.manager.rest.PermissiveClientTrustManager;
 import java.net.Socket;
 import java.security.KeyPair;
 import java.security.Principal;
@@ -50,7 +50,7 @@ public final class ServerTls {
                 .certificate();
         placeholder = new ReloadableKeyManager(keyPair.getPrivate(), placeholderCa, TrustBundle.of(placeholderCa));
         // No browser has a certificate from this CA, so none prompts its user to select one.
-        trustManager = new OpenTrust(placeholderCa);
+        trustManager = new PermissiveClientTrustManager(placeholderCa);
         context = TlsContexts.context(keyManager, trustManager);
     }
 

@@ -7,26 +7,26 @@ import io.wgfabric.api.Operator;
 import io.wgfabric.api.StateVersion;
 import org.jspecify.annotations.Nullable;
 
-/** The caller of a request, as it was identified when the request came in. */
+/** The identity of a request's sender, as determined when the request arrived. */
 sealed interface Caller {
 
-    /** Returns the network address that the caller asks from. */
-    String from();
+    /** Returns the caller's IP address. */
+    String remoteAddress();
 
-    /** Returns the id of the node or operator whose valid credential was shown; null if there was none. */
+    /** Returns the ID of the authenticated node or operator, or null if no valid credential was presented. */
     default @Nullable String id() {
         return null;
     }
 
-    /** Returns the caller as the audit chain names it. */
+    /** Returns the caller's identity for the audit log. */
     Actor actor();
 
     /**
-     * A caller without a credential, or with one that this cluster does not accept.
+     * A caller with no credential or an invalid one.
      *
-     * @param why why the shown credential is not accepted; null if none was shown
+     * @param reason why the credential was rejected, or null if none was presented
      */
-    record Nobody(String from, @Nullable String why) implements Caller {
+    record Anonymous(String remoteAddress, @Nullable String reason) implements Caller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("nobody may ask for this");
@@ -34,11 +34,11 @@ sealed interface Caller {
     }
 
     /**
-     * A member, as the replicated state has it now; it may be quarantined.
+     * A cluster member according to the current replicated state; it may be quarantined.
      *
-     * @param asOf the state that says so, which may lag behind what others know
+     * @param asOf the version of that state, which may lag behind other managers
      */
-    record Member(Node node, StateVersion asOf, String from) implements Caller {
+    record Member(Node node, StateVersion asOf, String remoteAddress) implements Caller {
         @Override
         public String id() {
             return node.id().text();
@@ -49,17 +49,18 @@ sealed interface Caller {
             return new Actor(
                     node.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
                     node.id().text(),
-                    from);
+                    remoteAddress);
         }
     }
 
     /**
-     * A caller with a genuine certificate of a node that is no member any more.
+     * A caller with an authentic certificate for a node that is no longer a member.
      *
-     * @param cause why it was removed; null if that is not known
-     * @param asOf the state that does not have it: one that lags behind does not have it yet
+     * @param cause the reason for the removal, or null if unknown
+     * @param asOf the version of the state that lacks the node; a lagging state may not contain it yet
      */
-    record Removed(NodeId node, @Nullable String cause, StateVersion asOf, String from) implements Caller {
+    record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
+            implements Caller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("a removed node may ask for nothing");
@@ -67,21 +68,21 @@ sealed interface Caller {
     }
 
     /**
-     * A member with a genuine certificate that has expired, not too long ago to ask for the next one, or that is not
-     * valid yet, since a clock was wrong when it was issued.
+     * A member whose certificate is authentic but outside its validity period. It has either expired recently enough to
+     * be renewed, or is not yet valid because a clock was wrong when it was issued.
      *
-     * @param why the reason, as text that follows "the certificate"
-     * @param asOf the state that the node is from
+     * @param reason the reason, phrased to follow "the certificate"
+     * @param asOf the version of the state from which the node was read
      */
-    record Lapsed(Node node, String why, StateVersion asOf, String from) implements Caller {
+    record ExpiredMember(Node node, String reason, StateVersion asOf, String remoteAddress) implements Caller {
         @Override
         public Actor actor() {
             throw new IllegalStateException("a certificate that is not valid now changes nothing");
         }
     }
 
-    /** A caller who has the access of a viewer, an operator or an admin. */
-    sealed interface Staff extends Caller {
+    /** A caller with the viewer, operator or admin role. */
+    sealed interface ApiUser extends Caller {
         @Override
         String id();
 
@@ -91,11 +92,11 @@ sealed interface Caller {
     }
 
     /**
-     * A person for whom the identity provider vouches.
+     * A user authenticated by the identity provider.
      *
-     * @param subject the provider's lasting id of him
+     * @param subject the provider's stable ID for the user
      */
-    record Person(String subject, String name, Operator.AccessLevel access, String from) implements Staff {
+    record OidcUser(String subject, String name, Operator.AccessLevel access, String remoteAddress) implements ApiUser {
         @Override
         public String id() {
             return "person:" + subject;
@@ -103,12 +104,12 @@ sealed interface Caller {
 
         @Override
         public Actor actor() {
-            return Actor.user(access, name, from);
+            return Actor.user(access, name, remoteAddress);
         }
     }
 
-    /** A caller with an operator's credential. */
-    record Credentialed(Operator operator, String from) implements Staff {
+    /** A caller authenticated with an operator credential. */
+    record OperatorUser(Operator operator, String remoteAddress) implements ApiUser {
         @Override
         public String name() {
             return operator.name();
@@ -126,7 +127,7 @@ sealed interface Caller {
 
         @Override
         public Actor actor() {
-            return new Actor(Actor.Kind.OPERATOR, operator.id().text(), from);
+            return new Actor(Actor.Kind.OPERATOR, operator.id().text(), remoteAddress);
         }
     }
 }

@@ -35,12 +35,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A problem document (RFC 9457), which says what went wrong.
+ * An error response in the problem details format (RFC 9457).
  *
- * @param type {@code urn:wgfabric:problem:SLUG}; stable, clients decide by it
- * @param detail one line for people: what is wrong and what to do
- * @param epoch the epoch of the state that a node's exclusion was read from; null for all other problems
- * @param revision the revision of that state, so that a node which knows a newer one ignores the problem
+ * @param type {@code urn:wgfabric:problem:SLUG}; a stable identifier on which clients can branch
+ * @param detail one human-readable line with the error and the remedy
+ * @param epoch the epoch of the state according to which a node is excluded; null for all other problems
+ * @param revision the revision of that state; a node that knows a newer one ignores the problem
  */
 public record Problem(
         String type,
@@ -49,12 +49,12 @@ public record Problem(
         String detail,
         @Nullable Long epoch,
         @Nullable Revision revision) {
-    /** The media type of problems. */
+    /** The media type of problem responses. */
     public static final String MEDIA_TYPE = "application/problem+json";
 
     static final String PREFIX = "urn:wgfabric:problem:";
 
-    /** Returns the last parts of all types of problems. */
+    /** Returns the slugs (last URN segments) of all problem types. */
     static SortedSet<String> slugs() {
         return Stream.concat(
                         Stream.of(ProblemType.values()).map(ProblemType::slug),
@@ -63,8 +63,8 @@ public record Problem(
     }
 
     /**
-     * Returns the problem for a request that the server itself refuses. A status without a type of its own counts as a
-     * malformed request, or as a failure of the server.
+     * Returns the problem for a request that the HTTP server itself rejects. A status without a dedicated type is
+     * reported as a malformed request or an internal error.
      */
     public static Problem ofHttp(int status) {
         return switch (status) {
@@ -77,13 +77,14 @@ public record Problem(
                 of(
                         431,
                         HEADERS_TOO_LARGE,
-                        "the headers of a request have at most " + RestService.MAX_HEADERS + " bytes");
+                        "the headers of a request have at most " + RestService.MAX_HEADER_BYTES + " bytes");
             case 503 -> of(503, UNAVAILABLE, "this manager cannot answer now; ask again, or ask another");
-            default -> status < 500 ? of(400, Reason.INVALID, "the request is malformed, or broke off") : ofFailure();
+            default ->
+                status < 500 ? of(400, Reason.INVALID, "the request is malformed, or broke off") : internalError();
         };
     }
 
-    private static Problem ofFailure() {
+    private static Problem internalError() {
         return of(500, INTERNAL, "this manager failed to answer; its log says why");
     }
 
@@ -95,50 +96,51 @@ public record Problem(
         return of(status, reason.slug(), detail, StateVersion.NONE);
     }
 
-    /** Returns a problem that follows from this state; other managers may know a newer one. */
-    static Problem asOf(StateVersion edition, int status, ProblemType type, String detail) {
-        return of(status, type.slug(), detail, edition);
+    /** Returns a problem that holds as of the given state version. Other managers may have a newer state. */
+    static Problem asOf(StateVersion version, int status, ProblemType type, String detail) {
+        return of(status, type.slug(), detail, version);
     }
 
     static Problem of(Rejection rejection) {
         return of(status(rejection.reason().category()), rejection.reason(), rejection.message());
     }
 
-    private static Problem of(int status, String slug, String detail, StateVersion edition) {
-        boolean known = !edition.equals(StateVersion.NONE);
+    private static Problem of(int status, String slug, String detail, StateVersion version) {
+        boolean hasVersion = !version.equals(StateVersion.NONE);
         return new Problem(
                 PREFIX + slug,
                 slug.replace('-', ' '),
                 status,
                 detail,
-                known ? edition.epoch() : null,
-                known ? edition.revision() : null);
+                hasVersion ? version.epoch() : null,
+                hasVersion ? version.revision() : null);
     }
 
-    /** Returns the problem for anything that a handler threw. */
+    /** Converts any exception thrown by a handler to a problem. */
     public static Problem of(Throwable thrown) {
         Throwable cause = unwrap(thrown);
-        if (cause instanceof ProblemException refused) {
-            return refused.problem();
+        if (cause instanceof ProblemException problemException) {
+            return problemException.problem();
         }
         if (cause instanceof RejectedException rejected) {
             return of(rejected.rejection());
         }
-        if (cause instanceof LogException failed) {
-            return of(failed);
+        if (cause instanceof LogException logException) {
+            return of(logException);
         }
         if (cause instanceof TimeoutException) {
             return of(503, OUTCOME_UNKNOWN, "the managers did not answer in time; ask again under the same request id");
         }
-        return ofFailure();
+        return internalError();
     }
 
-    private static Problem of(LogException failed) {
-        if (failed.isNoQuorum()) {
-            return of(503, NO_MAJORITY, failed.getMessage() + "; if they are lost for good: fabric server recover");
+    private static Problem of(LogException logException) {
+        if (logException.isNoQuorum()) {
+            return of(
+                    503, NO_MAJORITY, logException.getMessage() + "; if they are lost for good: fabric server recover");
         }
-        String message = failed.getMessage() == null ? "" : ": " + failed.getMessage();
-        return switch (failed.outcome()) {
+        String message = logException.getMessage() == null ? "" : ": " + logException.getMessage();
+        return switch (logException.outcome()) {
             case NOT_APPLIED ->
                 of(503, UNAVAILABLE, "the managers cannot decide now" + message + "; nothing was changed, ask again");
             case UNKNOWN ->
@@ -169,29 +171,30 @@ public record Problem(
         };
     }
 
-    /** Returns this problem with names for the managers that do not answer; the log knows their ids alone. */
-    Problem withNames(FabricView view) {
-        String named = detail;
+    /**
+     * Returns a copy with the IDs of unreachable managers replaced by their names, which the Raft log does not know.
+     */
+    Problem withManagerNames(FabricView view) {
+        String resolved = detail;
         if (status == 503) {
             for (Node manager : view.managers()) {
-                named = named.replace(manager.id().text(), manager.name().text());
+                resolved = resolved.replace(manager.id().text(), manager.name().text());
             }
         }
-        return new Problem(type, title, status, named, epoch, revision);
+        return new Problem(type, title, status, resolved, epoch, revision);
     }
 
     String slug() {
         return type.substring(PREFIX.length());
     }
 
-    /** Returns this problem as a response. */
-    public RestResponse response() {
+    /** Converts this problem to an HTTP response. */
+    public RestResponse toResponse() {
         Map<String, String> headers = new LinkedHashMap<>(headers());
         headers.put("Content-Type", MEDIA_TYPE);
         return new RestResponse(status, headers, Json.mapper().writeValueAsBytes(this), null);
     }
 
-    /** Returns the headers that are sent with the problem. */
     private Map<String, String> headers() {
         return switch (status) {
             case 401 -> Map.of("WWW-Authenticate", "Bearer");

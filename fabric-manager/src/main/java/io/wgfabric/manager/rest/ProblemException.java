@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.wire.ProblemType;
 
-/** Thrown to refuse a request before it can become a command. */
+/** Thrown to reject a request with a {@link Problem} before it becomes a command. */
 final class ProblemException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

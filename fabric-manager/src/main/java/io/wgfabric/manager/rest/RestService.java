@@ -24,77 +24,80 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The REST interface of a manager, without a server: it finds the route of a request, admits its caller, and answers. Thread-safe. */
+/**
+ * A manager's REST API, independent of the HTTP server. It routes each request, authorizes the caller and produces the
+ * response. Thread-safe.
+ */
 public final class RestService implements RequestHandler, AutoCloseable {
-    /** The most bytes of headers that the standalone server takes. */
-    public static final int MAX_HEADERS = 8 << 10;
+    /** Maximum size of the request headers in the standalone server, in bytes. */
+    public static final int MAX_HEADER_BYTES = 8 << 10;
 
-    /** The most watch streams: half of the memory that Java may use, at 32 KiB for an agent's connection. */
+    /** Maximum number of watch streams: half of the maximum heap, at 32 KiB per agent connection. */
     public static final int MAX_STREAMS =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
 
-    /** The seconds after which to repeat a request that cannot be answered now. */
+    /** Value of the {@code Retry-After} header, in seconds. */
     static final String RETRY_AFTER = "1";
 
     /**
-     * The paths that have no limit by source at first, so that neighbours behind the same address do not hold them up.
-     * A health check restarts a manager that does not answer; whether a join counts is known once its token was
-     * checked.
+     * Paths exempt from the initial per-address rate limit, so that other clients at the same address cannot block
+     * them. A failed health check restarts the manager, and a join is counted only after its token is checked.
      */
-    private static final Set<String> UNLIMITED = Set.of("/healthz", "/readyz", "/v1/join");
+    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
 
-    /** The form of dates in headers (RFC 9110 section 5.6.7). */
+    /** The HTTP date format (RFC 9110 section 5.6.7). */
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
             .withZone(ZoneOffset.UTC);
 
     private static final Logger LOGGER = System.getLogger(RestService.class.getName());
 
-    private final Core core;
-    private final Doorkeeper door;
-    private final People people;
-    private final WatchHub hub;
-    private final FabricMetrics metrics;
-    private final Routes routes;
-    private final Router router;
+    private final ManagerContext context;
+    private final AuthFilter auth;
+    private final OidcAuthenticator oidc;
+    private final NetmapBroadcaster broadcaster;
+    private final ManagerMetrics metrics;
+    private final RouteTable routes;
+    private final RequestRouter router;
 
-    /** Begins to follow the state, until it is closed. */
-    public RestService(Core core) {
+    /** Creates the service, which watches the state until it is closed. */
+    public RestService(ManagerContext context) {
         this(
-                core,
-                WatchHub.STALL,
-                new RateLimiter(System::nanoTime, Doorkeeper.BURST, Doorkeeper.PER_SECOND),
+                context,
+                NetmapBroadcaster.STALL_TIMEOUT,
+                new RateLimiter(System::nanoTime, AuthFilter.ANONYMOUS_BURST, AuthFilter.ANONYMOUS_PER_SECOND),
                 MAX_STREAMS);
     }
 
-    RestService(Core core, Duration stall, RateLimiter limit, int streams) {
-        this.core = core;
+    RestService(ManagerContext context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
+        this.context = context;
         ClusterTrustManager trust = new ClusterTrustManager(
-                core.keyring()::trustBundle, core.keyring().cluster(), identity -> true, core.clock());
-        Sessions sessions = new Sessions(core.clock());
-        people = new People(core.fabric(), core.clock());
-        door = new Doorkeeper(core.fabric(), trust, core.refusals(), limit, sessions, people, core.clock());
-        hub = new WatchHub(core, stall, streams);
-        metrics = new FabricMetrics(core, hub::size);
-        routes = new Routes(core, door, sessions, people, metrics, hub);
-        router = new Router(routes.all());
+                context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
+        SessionStore sessions = new SessionStore(context.clock());
+        oidc = new OidcAuthenticator(context.fabric(), context.clock());
+        auth = new AuthFilter(
+                context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
+        broadcaster = new NetmapBroadcaster(context, stallTimeout, maxStreams);
+        metrics = new ManagerMetrics(context, broadcaster::size);
+        routes = new RouteTable(context, auth, sessions, oidc, metrics, broadcaster);
+        router = new RequestRouter(routes.all());
     }
 
-    public Core core() {
-        return core;
+    public ManagerContext context() {
+        return context;
     }
 
     @Override
     public CompletionStage<RestResponse> handle(RestRequest request) {
         Map<String, String> headers = new LinkedHashMap<>();
-        // These make a browser take an answer for nothing but data, should it ever be made to show one.
+        // These headers make a browser treat the response as plain data if it is ever tricked into displaying it.
         headers.put("X-Content-Type-Options", "nosniff");
         headers.put("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
-        // Clients compare their clocks with the one that decides whether certificates and tokens are valid.
-        headers.put("Date", HTTP_DATE.format(core.clock().instant()));
+        // Clients compare their clocks with the one used to validate certificates and tokens.
+        headers.put("Date", HTTP_DATE.format(context.clock().instant()));
         return CompletableFuture.completedFuture(request)
-                .thenCompose(asked -> route(asked, headers))
-                .exceptionally(failure -> refuse(request, failure))
+                .thenCompose(received -> route(received, headers))
+                .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     headers.putAll(response.headers());
                     return new RestResponse(response.status(), headers, response.body(), response.stream());
@@ -105,97 +108,104 @@ public final class RestService implements RequestHandler, AutoCloseable {
         if (request.body().length > MAX_BODY_BYTES) {
             throw new ProblemException(Problem.ofHttp(413));
         }
-        Router.Match match = router.find(request.method(), request.path());
+        RequestRouter.RouteMatch match = router.find(request.method(), request.path());
         if (match == null) {
-            SortedSet<String> allowed = router.methodsOf(request.path());
+            SortedSet<String> allowed = router.allowedMethods(request.path());
             if (!allowed.isEmpty()) {
                 headers.put("Allow", String.join(", ", allowed));
             }
             throw new ProblemException(Problem.ofHttp(allowed.isEmpty() ? 404 : 405));
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         String authorization = request.headers().apply("Authorization");
-        String session = authorization == null ? Exchange.cookie(request, Sessions.COOKIE) : null;
+        String session = authorization == null ? RestExchange.cookie(request, SessionStore.COOKIE) : null;
         return CompletableFuture.completedFuture(match)
                 .thenComposeAsync(
-                        found -> enter(request, found, authorization, session, headers),
-                        door.executorFor(authorization, session, request.remoteAddress()))
-                .exceptionally(failure -> refuse(request, failure))
+                        matched -> dispatch(request, matched, authorization, session, headers),
+                        auth.executorFor(authorization, session, request.remoteAddress()))
+                .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null) {
-                        metrics.answered(
-                                request.method(), match.route().path(), response.status(), System.nanoTime() - began);
+                        metrics.recordRequest(
+                                request.method(),
+                                match.route().path(),
+                                response.status(),
+                                System.nanoTime() - startNanos);
                     }
                     return response;
                 });
     }
 
-    private CompletionStage<RestResponse> enter(
+    private CompletionStage<RestResponse> dispatch(
             RestRequest request,
-            Router.Match match,
+            RequestRouter.RouteMatch match,
             @Nullable String authorization,
             @Nullable String session,
             Map<String, String> headers) {
-        Route route = match.route();
-        Caller caller = door.identify(
+        ApiRoute route = match.route();
+        Caller caller = auth.authenticate(
                 request.certificates(),
                 authorization,
                 session,
                 request.remoteAddress(),
-                UNLIMITED.contains(route.path()));
-        Exchange exchange = new Exchange(request, match.parameters(), caller, headers);
-        if (session != null && caller instanceof Caller.Staff) {
-            door.requireOwnPage(exchange, caller, route.name());
+                RATE_LIMIT_EXEMPT_PATHS.contains(route.path()));
+        RestExchange exchange = new RestExchange(request, match.parameters(), caller, headers);
+        if (session != null && caller instanceof Caller.ApiUser) {
+            auth.requireSameOrigin(exchange, caller, route.name());
         }
-        door.check(route.admitted(), caller, match.parameters().get("id"), route.name());
-        if (!route.method().equals(Route.GET)) {
-            door.spendChange(caller);
+        auth.authorize(route.allowed(), caller, match.parameters().get("id"), route.name());
+        if (!route.method().equals(ApiRoute.GET)) {
+            auth.rateLimitWrite(caller);
         }
-        if (caller instanceof Caller.Staff) {
+        if (caller instanceof Caller.ApiUser) {
             exchange.header(ControlClient.MANAGERS_HEADER, routes.managerApis());
         }
-        String whose = caller.id();
-        if (whose != null) {
-            request.connection().markAuthenticated(whose);
+        String callerId = caller.id();
+        if (callerId != null) {
+            request.connection().markAuthenticated(callerId);
         }
         route.handler().accept(exchange);
         return exchange.response();
     }
 
-    private RestResponse refuse(RestRequest request, Throwable failure) {
+    private RestResponse reject(RestRequest request, Throwable failure) {
         Problem problem = Problem.of(failure);
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
             LOGGER.log(Level.ERROR, request + " failed", Problem.unwrap(failure));
         }
-        return refuse(problem.withNames(core.fabric().view()));
+        return reject(problem.withManagerNames(context.fabric().view()));
     }
 
-    /** Counts a refusal, also one that the server makes by itself, and returns its response. */
-    public RestResponse refuse(Problem problem) {
-        metrics.refused(problem.slug());
-        return problem.response();
+    /** Counts a rejection, including one made by the HTTP server itself, and returns its response. */
+    public RestResponse reject(Problem problem) {
+        metrics.recordRejection(problem.slug());
+        return problem.toResponse();
     }
 
-    /** Returns the id of the member that shows these certificates; empty if there is none. */
-    public Optional<String> member(X509Certificate[] chain) {
-        return door.member(chain);
+    /** Returns the ID of the member that this certificate chain authenticates, if any. */
+    public Optional<String> memberId(X509Certificate[] chain) {
+        return auth.memberId(chain);
     }
 
-    /** Counts a connection that the server has closed by its limits. */
-    public void cut() {
-        metrics.cut();
+    /** Counts a connection that the server closed for exceeding a limit. */
+    public void recordDroppedConnection() {
+        metrics.recordDroppedConnection();
     }
 
-    /** @param count returns the number of the server's connections that have shown no credential */
-    public void measureNewcomers(IntSupplier count) {
-        metrics.newcomers(count);
+    /**
+     * Registers the gauge of unauthenticated connections.
+     *
+     * @param count supplies the server's current number
+     */
+    public void registerUnauthenticatedGauge(IntSupplier count) {
+        metrics.registerUnauthenticatedGauge(count);
     }
 
-    /** Ends all streams. */
+    /** Closes all watch streams. */
     @Override
     public void close() {
-        hub.close();
-        people.close();
+        broadcaster.close();
+        oidc.close();
         metrics.close();
     }
 }

@@ -1,4 +1,4 @@
-/** The REST interface: one door that finds out who asks, one table of routes, and the watch streams. */
+/** The manager's REST API: authentication, the route table and watch streams. */
 @NullMarked
 package io.wgfabric.manager.rest;
 

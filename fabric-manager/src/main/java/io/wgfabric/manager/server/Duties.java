@@ -16,7 +16,7 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.manager.rest.Core;
+import io.wgfabric.manager.rest.ManagerContext;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -60,7 +60,7 @@ final class Duties implements AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(Duties.class.getName());
 
-    private final Core core;
+    private final ManagerContext core;
     private final Settings settings;
     private final OtherManagers others;
     private final SealingKeeper sealing;
@@ -94,7 +94,7 @@ final class Duties implements AutoCloseable {
      * @param onHalt called once this manager's replica has stopped
      */
     Duties(
-            Core core,
+            ManagerContext core,
             Settings settings,
             Reachable reachable,
             OtherManagers others,
@@ -209,7 +209,7 @@ final class Duties implements AutoCloseable {
                 core.presence()
                         .last(node.id())
                         .filter(seen -> core.presence().status(node.id()) == PresenceTracker.Status.ONLINE)
-                        .ifPresent(seen -> core.compare(node.id(), seen.heartbeat(), false));
+                        .ifPresent(seen -> core.checkDrift(node.id(), seen.heartbeat(), false));
             }
         }
     }

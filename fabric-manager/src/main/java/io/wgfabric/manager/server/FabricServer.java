@@ -19,10 +19,10 @@ import io.wgfabric.core.presence.DriftDetector;
 import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.manager.rest.Core;
-import io.wgfabric.manager.rest.OpenTrust;
+import io.wgfabric.manager.rest.ManagerContext;
+import io.wgfabric.manager.rest.ObservedEndpoints;
+import io.wgfabric.manager.rest.PermissiveClientTrustManager;
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.rest.Vantage;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class FabricServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(FabricServer.class.getName());
 
-    private final Core core;
+    private final ManagerContext core;
     private final Settings settings;
     private final NodeStore node;
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -49,7 +49,7 @@ public final class FabricServer implements AutoCloseable {
     /** The parts to close, the newest first. */
     private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
-    private FabricServer(Core core, Settings settings, NodeStore node) {
+    private FabricServer(ManagerContext core, Settings settings, NodeStore node) {
         this.core = core;
         this.settings = settings;
         this.node = node;
@@ -169,7 +169,7 @@ public final class FabricServer implements AutoCloseable {
         RejectionAggregator refusals = new RejectionAggregator();
         PresenceTracker presence = new PresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
-        Core core = new Core(
+        ManagerContext core = new ManagerContext(
                 fabric,
                 keyring,
                 new NodeAdmission(
@@ -182,7 +182,7 @@ public final class FabricServer implements AutoCloseable {
                 netmaps,
                 refusals,
                 presence,
-                new Vantage(),
+                new ObservedEndpoints(),
                 new DriftDetector(),
                 node.identity().node(),
                 fabric.clock());
@@ -214,7 +214,8 @@ public final class FabricServer implements AutoCloseable {
                 .serve(
                         service,
                         credentials.keys(),
-                        new OpenTrust(credentials.authorities().activeCa()),
+                        new PermissiveClientTrustManager(
+                                credentials.authorities().activeCa()),
                         settings));
         Duties duties = new Duties(
                 core,
@@ -235,7 +236,7 @@ public final class FabricServer implements AutoCloseable {
         if (settings.tunnel()) {
             Mesh.Running part = environment.mesh().start(node, settings);
             parts.addFirst(part);
-            core.vantage().open(part::sees);
+            core.observedEndpoints().setSource(part::sees);
         }
         LOGGER.log(
                 Level.INFO,

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.http;
 
 import io.wgfabric.core.manager.SourceAddresses;
-import io.wgfabric.manager.rest.Crowd;
+import io.wgfabric.manager.rest.FairConnectionLimiter;
 import io.wgfabric.manager.rest.RestService;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -38,10 +38,10 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
     private final Map<EndPoint, Client> clients = new ConcurrentHashMap<>();
 
     /** Connections that have shown no credential yet, by source. */
-    private final Crowd<Client> newcomers;
+    private final FairConnectionLimiter<Client> newcomers;
 
     /** The other connections, by the node or operator whose credential they have shown. */
-    private final Crowd<Client> known;
+    private final FairConnectionLimiter<Client> known;
 
     /** The answers that wait to be read, in KiB. */
     private final SourceCount unread =
@@ -51,8 +51,8 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         super(next);
         this.limits = limits;
         this.service = service;
-        newcomers = new Crowd<>(limits.newcomers(), limits.newcomers(), true);
-        known = new Crowd<>(limits.known(), limits.knownOfOne(), false);
+        newcomers = new FairConnectionLimiter<>(limits.newcomers(), limits.newcomers(), true);
+        known = new FairConnectionLimiter<>(limits.known(), limits.knownOfOne(), false);
     }
 
     /** Returns what hears from the handler about the connection of a request. */
@@ -101,7 +101,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         try {
             if (client != null
                     && event.getSSLEngine().getSession().getPeerCertificates() instanceof X509Certificate[] chain) {
-                service.member(chain).ifPresent(client::known);
+                service.memberId(chain).ifPresent(client::known);
             }
         } catch (SSLPeerUnverifiedException e) {
             // The client shows no certificate, like most operators.
@@ -195,7 +195,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         void came() {
             Client goes;
             synchronized (this) {
-                goes = gone ? null : newcomers.enter(owner, this);
+                goes = gone ? null : newcomers.add(owner, this);
             }
             cut(goes);
         }
@@ -211,10 +211,10 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
                 if (isKnown || gone) {
                     return;
                 }
-                newcomers.leave(owner, this);
+                newcomers.remove(owner, this);
                 isKnown = true;
                 owner = whose;
-                goes = known.enter(whose, this);
+                goes = known.add(whose, this);
             }
             cut(goes);
         }
@@ -229,13 +229,13 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
 
         synchronized void left() {
             gone = true;
-            (isKnown ? known : newcomers).leave(owner, this);
+            (isKnown ? known : newcomers).remove(owner, this);
             destroy();
         }
 
         @Override
         public void onTimeoutExpired() {
-            service.cut();
+            service.recordDroppedConnection();
             endPoint.close();
         }
     }

@@ -20,7 +20,7 @@ public final class FabricPlugin extends Plugin<Void> {
     @Override
     public void onStart(JavalinState state) {
         state.jetty.modifyServer(server -> server.insertHandler(new JettyHandler(
-                RequestHandler.API_PREFIX, manager.handler(), ConnectionLimits.DEFAULT, Problem::response)));
+                RequestHandler.API_PREFIX, manager.handler(), ConnectionLimits.DEFAULT, Problem::toResponse)));
         state.jetty.addConnector((server, http) ->
                 RestServer.connector(server, http, manager.tls().context(), manager.address()));
     }

@@ -23,7 +23,7 @@ final class ProblemErrors extends ErrorHandler {
         // A request that broke off is no failure of the server, whatever exception it caused.
         boolean broken = cause instanceof IOException || cause instanceof TimeoutException;
         Problem problem = Problem.ofHttp(broken && response.getStatus() >= 500 ? 400 : response.getStatus());
-        new JettyHandler.Call(request, response, callback).send(service.refuse(problem));
+        new JettyHandler.Call(request, response, callback).send(service.reject(problem));
         return true;
     }
 }

@@ -65,8 +65,8 @@ public final class RestServer implements AutoCloseable {
     public static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
         ConnectionGuard guard =
-                new ConnectionGuard(new JettyHandler("", service, limits, service::refuse), limits, service);
-        service.measureNewcomers(guard::newcomers);
+                new ConnectionGuard(new JettyHandler("", service, limits, service::reject), limits, service);
+        service.registerUnauthenticatedGauge(guard::newcomers);
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;
             config.startup.showOldJavalinVersionWarning = false;
@@ -75,7 +75,7 @@ public final class RestServer implements AutoCloseable {
             config.jetty.modifyHttpConfiguration(http -> {
                 http.setSendServerVersion(false);
                 http.setSendDateHeader(false);
-                http.setRequestHeaderSize(RestService.MAX_HEADERS);
+                http.setRequestHeaderSize(RestService.MAX_HEADER_BYTES);
             });
             config.jetty.modifyServer(server -> {
                 server.setErrorHandler(new ProblemErrors(service));

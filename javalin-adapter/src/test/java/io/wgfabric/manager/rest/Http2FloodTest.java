@@ -14,20 +14,20 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Sends HTTP/2 frames that cost a server more than its client. Jetty allows few of them in a second, and then ends the
- * connection.
+ * Floods a manager with HTTP/2 frames that are cheap to send but costly to process. Jetty rate-limits these frames and
+ * closes the connection.
  */
 class Http2FloodTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int MOST = 200_000;
-    private static final byte[] NOTHING = {};
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int MAX_ITERATIONS = 200_000;
+    private static final byte[] EMPTY = {};
 
     @SuppressWarnings("NullAway.Init")
-    private static LoneManager manager;
+    private static TestManager manager;
 
     @BeforeAll
     static void start() {
-        manager = LoneManager.start();
+        manager = TestManager.start();
     }
 
     @AfterAll
@@ -35,63 +35,67 @@ class Http2FloodTest {
         manager.close();
     }
 
-    /** @param frames returns the frames of the i-th step */
-    private static void assertIsCut(byte[] first, IntFunction<byte[]> frames) throws Exception {
-        try (RawClient client = RawClient.http2(manager, NOTHING)) {
-            client.write(first);
-            CompletableFuture<Void> read = CompletableFuture.runAsync(() -> {
+    /** @param frames supplies the frames for the i-th iteration */
+    private static void assertConnectionClosed(byte[] preamble, IntFunction<byte[]> frames) throws Exception {
+        try (RawSocketClient client = RawSocketClient.http2(manager, EMPTY)) {
+            client.write(preamble);
+            CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
                 try {
                     while (client.read() >= 0) {
-                        // The answers are read, so that they do not fill the buffers.
+                        // Drain the responses so that they do not fill the buffers.
                     }
                 } catch (IOException e) {
-                    // An error counts as the end of the connection too.
+                    // An I/O error also means that the connection was closed.
                 }
             });
             assertThrows(
                     IOException.class,
                     () -> {
-                        for (int i = 0; i < MOST; i++) {
+                        for (int i = 0; i < MAX_ITERATIONS; i++) {
                             client.write(frames.apply(i));
                         }
                     },
                     "the connection outlives the flood");
-            await().atMost(PATIENCE).until(read::isDone);
+            await().atMost(TIMEOUT).until(reader::isDone);
         }
-        assertEquals(200, manager.nobody().ask("GET", "/readyz").status());
+        assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());
     }
 
     @Test
-    void settings() throws Exception {
-        assertIsCut(NOTHING, i -> RawClient.frame(RawClient.SETTINGS, 0, 0, NOTHING));
+    void closesConnectionOnSettingsFlood() throws Exception {
+        assertConnectionClosed(EMPTY, i -> RawSocketClient.frame(RawSocketClient.SETTINGS, 0, 0, EMPTY));
     }
 
     @Test
-    void pings() throws Exception {
-        assertIsCut(NOTHING, i -> RawClient.frame(RawClient.PING, 0, 0, new byte[8]));
+    void closesConnectionOnPingFlood() throws Exception {
+        assertConnectionClosed(EMPTY, i -> RawSocketClient.frame(RawSocketClient.PING, 0, 0, new byte[8]));
     }
 
-    /** CVE-2023-44487: streams that are opened and reset at once. */
+    /** CVE-2023-44487: streams that are opened and immediately reset. */
     @Test
-    void resets() throws Exception {
-        assertIsCut(NOTHING, i -> {
+    void closesConnectionOnRapidReset() throws Exception {
+        assertConnectionClosed(EMPTY, i -> {
             ByteArrayOutputStream frames = new ByteArrayOutputStream();
             int stream = 2 * i + 1;
-            frames.writeBytes(RawClient.frame(
-                    RawClient.HEADERS,
-                    RawClient.END_STREAM | RawClient.END_HEADERS,
+            frames.writeBytes(RawSocketClient.frame(
+                    RawSocketClient.HEADERS,
+                    RawSocketClient.END_STREAM | RawSocketClient.END_HEADERS,
                     stream,
-                    RawClient.get("/healthz")));
-            frames.writeBytes(RawClient.frame(RawClient.RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8}));
+                    RawSocketClient.getHeaderBlock("/healthz")));
+            frames.writeBytes(RawSocketClient.frame(RawSocketClient.RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8}));
             return frames.toByteArray();
         });
     }
 
-    /** CVE-2024-27316 and its like: headers that go on for ever. */
+    /** CVE-2024-27316 and similar: a header block that never ends. */
     @Test
-    void continuations() throws Exception {
-        assertIsCut(
-                RawClient.frame(RawClient.HEADERS, RawClient.END_STREAM, 1, RawClient.get("/healthz")),
-                i -> RawClient.frame(RawClient.CONTINUATION, 0, 1, new byte[1_024]));
+    void closesConnectionOnContinuationFlood() throws Exception {
+        assertConnectionClosed(
+                RawSocketClient.frame(
+                        RawSocketClient.HEADERS,
+                        RawSocketClient.END_STREAM,
+                        1,
+                        RawSocketClient.getHeaderBlock("/healthz")),
+                i -> RawSocketClient.frame(RawSocketClient.CONTINUATION, 0, 1, new byte[1_024]));
     }
 }

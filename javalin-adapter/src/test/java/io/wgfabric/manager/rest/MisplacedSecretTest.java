@@ -17,12 +17,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Pastes a credential into wrong places of requests: the caller is told what is wrong, and the credential appears
- * nowhere.
- */
+/** Checks that a credential pasted into the wrong part of a request never appears in responses, logs or state. */
 class MisplacedSecretTest {
-    /** The fields that operators write for others to read. */
+    /** Free-text fields that operators write for others to read. */
     private static final Set<String> FREE_TEXT =
             Set.of("POST /v1/nodes/{id}/quarantine reason", "POST /v1/operators name", "DELETE /v1/nodes/{id} ?reason");
 
@@ -32,75 +29,76 @@ class MisplacedSecretTest {
     private final Canaries canaries = new Canaries();
 
     @Test
-    void isNotRepeatedLoggedOrKept() throws Exception {
+    void misplacedSecretIsNotEchoedLoggedOrStored() throws Exception {
         canaries.plant("misplaced", secret.substring(secret.lastIndexOf('.') + 1));
         assertEquals(Set.of("misplaced"), canaries.in("x" + secret));
-        try (LoneManager manager = LoneManager.start();
+        try (TestManager manager = TestManager.start();
                 CapturedLog log = CapturedLog.start()) {
-            Callers.takeSealingKeys(manager);
-            TreeSet<String> repeated = new TreeSet<>();
-            int places = 0;
-            Documented documented = Documented.of(manager);
-            Client admin = manager.operator();
-            for (String route : documented.routes()) {
-                for (Map.Entry<String, Reply> asked :
-                        misplaced(manager, admin, documented, route).entrySet()) {
-                    places++;
-                    if (!canaries.in(asked.getValue().body()).isEmpty()) {
-                        repeated.add(asked.getKey() + ": " + asked.getValue().body());
+            CallerFixture.registerManagerKey(manager);
+            TreeSet<String> echoed = new TreeSet<>();
+            int positions = 0;
+            OpenApiValidator openApi = OpenApiValidator.of(manager);
+            TestRestClient admin = manager.operatorClient();
+            for (String route : openApi.routes()) {
+                for (Map.Entry<String, TestResponse> result :
+                        sendWithSecret(manager, admin, openApi, route).entrySet()) {
+                    positions++;
+                    if (!canaries.in(result.getValue().body()).isEmpty()) {
+                        echoed.add(result.getKey() + ": " + result.getValue().body());
                     }
                 }
             }
-            assertEquals(Set.of(), repeated, "if it is meant to be read by others, it is free text");
-            assertTrue(places > 40, "all routes were asked, not " + places);
-            manager.core.refusals().flush(manager.core.fabric(), "test");
-            assertEquals(Set.of(), canaries.in(admin.ask("GET", "/metrics").body()));
+            assertEquals(Set.of(), echoed, "if it is meant to be read by others, it is free text");
+            assertTrue(positions > 40, "all routes were asked, not " + positions);
+            manager.context.refusals().flush(manager.context.fabric(), "test");
+            assertEquals(Set.of(), canaries.in(admin.send("GET", "/metrics").body()));
             byte[] state = StateCodec.encode(
-                    manager.core.fabric().freshState().toCompletableFuture().join());
+                    manager.context.fabric().freshState().toCompletableFuture().join());
             assertEquals(Set.of(), canaries.in(state), "the audit chain is in it");
             assertEquals(Set.of(), canaries.in(log.text()));
         }
     }
 
-    /** Returns the answers of a route, by the place of the secret. */
-    private Map<String, Reply> misplaced(LoneManager manager, Client admin, Documented documented, String route)
-            throws Exception {
-        Map<String, Reply> replies = new LinkedHashMap<>();
+    /** Sends the secret in each position of a route's request and returns the responses by position. */
+    private Map<String, TestResponse> sendWithSecret(
+            TestManager manager, TestRestClient admin, OpenApiValidator openApi, String route) throws Exception {
+        Map<String, TestResponse> responses = new LinkedHashMap<>();
         if (route.contains("{")) {
             String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}", secret);
-            replies.put(route + " path", ask(admin, route, path, Requests.body(route, manager)));
+            responses.put(route + " path", send(admin, route, path, SampleRequests.body(route, manager)));
         }
-        for (String parameter : documented.query(route)) {
+        for (String parameter : openApi.queryParameters(route)) {
             String name = route + " ?" + parameter;
             if (!FREE_TEXT.contains(name)) {
                 String path = path(manager, route) + "?" + parameter + "=" + secret;
-                replies.put(name, ask(admin, route, path, Requests.body(route, manager)));
+                responses.put(name, send(admin, route, path, SampleRequests.body(route, manager)));
             }
         }
-        String template = Requests.body(route, manager);
+        String template = SampleRequests.body(route, manager);
         if (template == null) {
-            return replies;
+            return responses;
         }
-        replies.put(route + " body", ask(admin, route, path(manager, route), '"' + secret + '"'));
+        responses.put(route + " body", send(admin, route, path(manager, route), '"' + secret + '"'));
         for (int field = 0; field < FIELD.matcher(template).results().count(); field++) {
-            String body = Objects.requireNonNull(Requests.body(route, manager));
-            MatchResult found =
+            String body = Objects.requireNonNull(SampleRequests.body(route, manager));
+            MatchResult match =
                     FIELD.matcher(body).results().skip(field).findFirst().orElseThrow();
-            String name = route + " " + found.group(1);
+            String name = route + " " + match.group(1);
             if (!FREE_TEXT.contains(name)) {
-                String changed = body.substring(0, found.start(2)) + secret + body.substring(found.end(2));
-                replies.put(name, ask(admin, route, path(manager, route), changed));
+                String changed = body.substring(0, match.start(2)) + secret + body.substring(match.end(2));
+                responses.put(name, send(admin, route, path(manager, route), changed));
             }
         }
-        return replies;
+        return responses;
     }
 
-    private static String path(LoneManager manager, String route) {
-        return Requests.path(route, Callers.newNode(manager).text(), manager);
+    private static String path(TestManager manager, String route) {
+        return SampleRequests.path(route, CallerFixture.newNode(manager).text(), manager);
     }
 
-    private static Reply ask(Client admin, String route, String path, @Nullable String body) throws Exception {
+    private static TestResponse send(TestRestClient admin, String route, String path, @Nullable String body)
+            throws Exception {
         String method = route.substring(0, route.indexOf(' '));
-        return body == null ? admin.ask(method, path) : admin.ask(method, path, body);
+        return body == null ? admin.send(method, path) : admin.send(method, path, body);
     }
 }

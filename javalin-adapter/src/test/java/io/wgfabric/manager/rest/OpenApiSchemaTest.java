@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Checks the OpenAPI document against the schemas that the OpenAPI Initiative and JSON Schema publish, as Vert.x
- * contains them, and against the rules of the specification that no schema can express.
+ * Validates the OpenAPI document against the official OpenAPI and JSON Schema meta-schemas bundled with Vert.x, and
+ * against rules of the specification that a schema cannot express.
  */
 class OpenApiSchemaTest {
     private static final String OPEN_API = "https://spec.openapis.org/oas/3.1/schema/2022-10-07";
@@ -41,21 +41,21 @@ class OpenApiSchemaTest {
             .setOutputFormat(OutputFormat.Basic));
 
     @SuppressWarnings("NullAway.Init")
-    private static Documented documented;
+    private static OpenApiValidator openApi;
 
     @BeforeAll
-    static void read() throws Exception {
+    static void loadSchemas() throws Exception {
         for (String vocabulary : VOCABULARIES) {
             SCHEMAS.dereference(schema("https://json-schema.org/draft/2020-12/meta/" + vocabulary));
         }
         SCHEMAS.dereference(schema(JSON_SCHEMA));
         SCHEMAS.dereference(schema(OPEN_API));
-        try (LoneManager manager = LoneManager.start()) {
-            documented = Documented.of(manager);
+        try (TestManager manager = TestManager.start()) {
+            openApi = OpenApiValidator.of(manager);
         }
     }
 
-    /** Returns a schema from the library, by its address. */
+    /** Loads a bundled schema by its URI. */
     private static JsonSchema schema(String uri) throws IOException {
         String resource = uri.substring("https://".length());
         try (InputStream in = OpenApiSchemaTest.class.getClassLoader().getResourceAsStream(resource)) {
@@ -64,47 +64,45 @@ class OpenApiSchemaTest {
         }
     }
 
-    private static List<String> faults(String schema, JsonNode value) {
-        OutputUnit found = SCHEMAS.validator(schema).validate(new JsonObject(value.toString()));
-        List<String> faults = new ArrayList<>();
-        if (!Boolean.TRUE.equals(found.getValid())) {
-            found.getErrors().forEach(error -> faults.add(error.getInstanceLocation() + ": " + error.getError()));
+    private static List<String> validate(String schema, JsonNode value) {
+        OutputUnit result = SCHEMAS.validator(schema).validate(new JsonObject(value.toString()));
+        List<String> errors = new ArrayList<>();
+        if (!Boolean.TRUE.equals(result.getValid())) {
+            result.getErrors().forEach(error -> errors.add(error.getInstanceLocation() + ": " + error.getError()));
         }
-        return faults;
+        return errors;
     }
 
     @Test
-    void documentIsOpenApi31() throws Exception {
-        assertEquals(List.of(), faults(OPEN_API, documented.document()));
+    void documentIsValidOpenApi31() throws Exception {
+        assertEquals(List.of(), validate(OPEN_API, openApi.document()));
     }
 
     @Test
-    void everySchemaIsJsonSchema() throws Exception {
+    void everyComponentIsValidJsonSchema() throws Exception {
         for (Map.Entry<String, JsonNode> schema :
-                documented.document().at("/components/schemas").properties()) {
-            assertEquals(List.of(), faults(JSON_SCHEMA, schema.getValue()), schema.getKey());
+                openApi.document().at("/components/schemas").properties()) {
+            assertEquals(List.of(), validate(JSON_SCHEMA, schema.getValue()), schema.getKey());
         }
     }
 
     @Test
-    void theSchemasFindFaults() throws Exception {
-        JsonNode wrong = Json.mapper()
+    void validatorDetectsInvalidDocuments() throws Exception {
+        JsonNode invalid = Json.mapper()
                 .readTree("{\"openapi\": \"3.1.1\", \"info\": {\"title\": \"no version\"}, \"paths\": {}}");
-        assertFalse(faults(OPEN_API, wrong).isEmpty());
+        assertFalse(validate(OPEN_API, invalid).isEmpty());
         JsonNode unknownType = Json.mapper().readTree("{\"type\": \"text\"}");
-        assertFalse(faults(JSON_SCHEMA, unknownType).isEmpty());
+        assertFalse(validate(JSON_SCHEMA, unknownType).isEmpty());
     }
 
-    /**
-     * Each template expression has a path parameter of its name, and there is no other (OpenAPI 3.1.1 section 4.8.8.2).
-     */
+    /** Template expressions and path parameters must correspond one to one (OpenAPI 3.1.1 section 4.8.8.2). */
     @Test
-    void pathsAndTheirParametersAgree() {
-        for (String route : documented.routes()) {
+    void pathTemplatesMatchDeclaredParameters() {
+        for (String route : openApi.routes()) {
             TreeSet<String> templated = new TreeSet<>();
-            PARAMETER.matcher(route).results().forEach(found -> templated.add(found.group(1)));
+            PARAMETER.matcher(route).results().forEach(result -> templated.add(result.group(1)));
             TreeSet<String> declared = new TreeSet<>();
-            for (JsonNode parameter : documented.operation(route).path("parameters")) {
+            for (JsonNode parameter : openApi.operation(route).path("parameters")) {
                 if (parameter.path("in").asString().equals("path")) {
                     declared.add(parameter.path("name").asString());
                 }

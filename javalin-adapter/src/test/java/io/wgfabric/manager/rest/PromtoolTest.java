@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks the metrics of managers and agents, and the alerts, with {@code promtool}. It needs Debian's package
+ * Checks manager metrics, agent metrics and alert rules with {@code promtool}. Requires the Debian package
  * {@code prometheus}.
  */
 @Timeout(120)
@@ -40,33 +40,34 @@ class PromtoolTest {
     private Path root;
 
     private static void promtool(Path input, String... arguments) throws IOException, InterruptedException {
-        Path printed = Files.createDirectories(Path.of("target", "promtool")).resolve(arguments[1] + ".txt");
+        Path outputFile = Files.createDirectories(Path.of("target", "promtool")).resolve(arguments[1] + ".txt");
         List<String> command = new ArrayList<>(List.of(arguments));
         command.add(0, "promtool");
         Process process = new ProcessBuilder(command)
-                .directory(MetricsTest.DEPLOY.resolve("prometheus").toFile())
+                .directory(ManagerMetricsTest.DEPLOY.resolve("prometheus").toFile())
                 .redirectErrorStream(true)
                 .redirectInput(input.toFile())
-                .redirectOutput(printed.toFile())
+                .redirectOutput(outputFile.toFile())
                 .start();
-        boolean ended = process.waitFor(60, TimeUnit.SECONDS);
+        boolean exited = process.waitFor(60, TimeUnit.SECONDS);
         process.destroyForcibly();
-        String said = Files.readString(printed);
-        assertTrue(ended, said);
-        assertEquals(0, process.exitValue(), said);
+        String output = Files.readString(outputFile);
+        assertTrue(exited, output);
+        assertEquals(0, process.exitValue(), output);
     }
 
     @Test
-    void metricsFollowTheRules() throws Exception {
-        Path told = Files.createDirectories(Path.of("target", "promtool")).resolve("told.txt");
-        try (LoneManager manager = LoneManager.start()) {
-            Files.writeString(told, MetricsTest.scrape(manager), StandardCharsets.UTF_8);
+    void managerMetricsPassLint() throws Exception {
+        Path metricsFile =
+                Files.createDirectories(Path.of("target", "promtool")).resolve("told.txt");
+        try (TestManager manager = TestManager.start()) {
+            Files.writeString(metricsFile, ManagerMetricsTest.scrape(manager), StandardCharsets.UTF_8);
         }
-        promtool(told, "check", "metrics");
+        promtool(metricsFile, "check", "metrics");
     }
 
-    /** A tunnel without interfaces, as before the first configuration. */
-    private static final class NoInterfaces implements WireGuardBackend {
+    /** A WireGuard backend without interfaces, as before the first netmap. */
+    private static final class EmptyBackend implements WireGuardBackend {
         @Override
         public ActualNetwork read() {
             return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
@@ -85,8 +86,8 @@ class PromtoolTest {
     }
 
     @Test
-    void agentsMetricsFollowTheRules() throws Exception {
-        Path told = root.resolve("fabric.prom");
+    void agentMetricsPassLint() throws Exception {
+        Path metricsFile = root.resolve("fabric.prom");
         try (TestCluster cluster = new TestCluster(root)) {
             String token = TestCluster.token(cluster.init("m1"), Role.PEER, 1);
             NodeStore store = new NodeStore(root.resolve("web-1"));
@@ -101,26 +102,26 @@ class PromtoolTest {
                             TestCluster.freePort(),
                             "127.0.0.1",
                             null));
-            try (Agent agent = Agent.start(store, List.of(), new NoInterfaces())) {
-                agent.exportMetrics(told);
-                // This metric appears last: a manager has heard of the node.
+            try (Agent agent = Agent.start(store, List.of(), new EmptyBackend())) {
+                agent.exportMetrics(metricsFile);
+                // This metric appears last, once a manager has received a heartbeat from the node.
                 await().atMost(Duration.ofSeconds(60))
-                        .until(() ->
-                                Files.exists(told) && Files.readString(told).contains("fabric_agent_heard"));
-                promtool(told, "check", "metrics");
+                        .until(() -> Files.exists(metricsFile)
+                                && Files.readString(metricsFile).contains("fabric_agent_heard"));
+                promtool(metricsFile, "check", "metrics");
             }
-            assertFalse(Files.exists(told), "what an agent said is over when it ends");
+            assertFalse(Files.exists(metricsFile), "what an agent said is over when it ends");
         }
     }
 
     @Test
-    void alertsAreSoundAndFireAndClear() throws Exception {
-        Path nothing = Files.createTempFile("promtool", ".txt");
+    void alertRulesAreValidAndPassTheirTests() throws Exception {
+        Path emptyInput = Files.createTempFile("promtool", ".txt");
         try {
-            promtool(nothing, "check", "rules", "alerts.yaml");
-            promtool(nothing, "test", "rules", "alerts.test.yaml");
+            promtool(emptyInput, "check", "rules", "alerts.yaml");
+            promtool(emptyInput, "test", "rules", "alerts.test.yaml");
         } finally {
-            Files.delete(nothing);
+            Files.delete(emptyInput);
         }
     }
 }

@@ -24,123 +24,124 @@ import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the limits for callers without a credential, and those for changes by nodes and operators. */
+/** Tests the rate limits for anonymous requests and for writes by nodes and operators. */
 class RateLimitTest {
 
     @Test
-    void manyRefusedRequestsAreToldWhenToComeBackAndCredentialsStillCount() throws Exception {
-        try (LoneManager manager = LoneManager.start(5)) {
-            Client nobody = manager.nobody();
+    void throttlesAnonymousButNotAuthenticatedRequests() throws Exception {
+        try (TestManager manager = TestManager.start(5)) {
+            TestRestClient anonymous = manager.anonymousClient();
             for (int i = 0; i < 5; i++) {
-                assertEquals(401, nobody.ask("GET", "/v1/nodes").status());
+                assertEquals(401, anonymous.send("GET", "/v1/nodes").status());
             }
-            Reply reply = nobody.ask("GET", "/v1/nodes");
+            TestResponse response = anonymous.send("GET", "/v1/nodes");
 
-            assertEquals("rate-limited", reply.slug(), reply.body());
-            assertEquals(RestService.RETRY_AFTER, reply.retryAfter());
-            assertEquals(200, manager.operator().ask("GET", "/v1/nodes").status());
-            assertTrue(manager.operator()
-                    .ask("GET", "/metrics")
+            assertEquals("rate-limited", response.slug(), response.body());
+            assertEquals(RestService.RETRY_AFTER, response.retryAfter());
+            assertEquals(200, manager.operatorClient().send("GET", "/v1/nodes").status());
+            assertTrue(manager.operatorClient()
+                    .send("GET", "/metrics")
                     .body()
                     .contains("fabric_refusals_total{reason=\"rate-limited\"}"));
         }
     }
 
     @Test
-    void whoHasATokenJoinsAndProbesAreAnsweredWhateverNeighboursAskFor() throws Exception {
-        try (LoneManager manager = LoneManager.start(3)) {
-            Client neighbour = manager.nobody();
+    void validJoinsAndHealthChecksBypassAddressLimit() throws Exception {
+        try (TestManager manager = TestManager.start(3)) {
+            TestRestClient sameAddress = manager.anonymousClient();
             for (int i = 0; i < 4; i++) {
-                neighbour.ask("GET", "/v1/nodes");
+                sameAddress.send("GET", "/v1/nodes");
             }
-            assertEquals(429, neighbour.ask("GET", "/v1/nodes").status());
-            KeyPair pair = KeyPairs.generateP256();
+            assertEquals(429, sameAddress.send("GET", "/v1/nodes").status());
+            KeyPair keyPair = KeyPairs.generateP256();
 
             assertEquals(
                     429,
-                    neighbour
-                            .ask("POST", "/v1/join", LoneManager.request("guessed", Role.PEER, null, pair))
+                    sameAddress
+                            .send("POST", "/v1/join", TestManager.joinRequest("guessed", Role.PEER, null, keyPair))
                             .status());
-            assertEquals(429, neighbour.ask("POST", "/v1/join", "{}").status());
-            String token = manager.token(Role.PEER, 1).text();
+            assertEquals(429, sameAddress.send("POST", "/v1/join", "{}").status());
+            String token = manager.issueToken(Role.PEER, 1).text();
             assertEquals(
                     200,
-                    manager.nobody()
-                            .ask("POST", "/v1/join", LoneManager.request(token, Role.PEER, null, pair))
+                    manager.anonymousClient()
+                            .send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair))
                             .status());
-            assertEquals(200, manager.nobody().ask("GET", "/healthz").status());
+            assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
         }
     }
 
-    /** Each change is limited, since all other nodes are told of it and it takes a place in the audit chain. */
+    /** Updates are limited because each one is sent to all other nodes and adds an audit entry. */
     @Test
-    void nodeMovesOnlySoOften_andToSayAgainWhereItIsCostsNothing() throws Exception {
-        try (LoneManager manager = LoneManager.start()) {
-            LoneManager.Joined node = manager.join("restless");
-            Client client = manager.as(node);
+    void throttlesEndpointUpdatesExceptNoOps() throws Exception {
+        try (TestManager manager = TestManager.start()) {
+            TestManager.JoinedNode node = manager.join("restless");
+            TestRestClient client = manager.clientFor(node);
             String path = "/v1/nodes/" + node.id() + "/reach";
-            for (int i = 0; i < 2 * NodeRoutes.CHANGES; i++) {
-                assertEquals(200, client.ask("PUT", path, reach(1)).status());
+            for (int i = 0; i < 2 * NodeResource.UPDATE_BURST; i++) {
+                assertEquals(200, client.send("PUT", path, endpointsBody(1)).status());
             }
             int port = 2;
-            Reply reply = client.ask("PUT", path, reach(port));
-            while (reply.status() == 200 && port < 3 * NodeRoutes.CHANGES) {
+            TestResponse response = client.send("PUT", path, endpointsBody(port));
+            while (response.status() == 200 && port < 3 * NodeResource.UPDATE_BURST) {
                 port++;
-                reply = client.ask("PUT", path, reach(port));
+                response = client.send("PUT", path, endpointsBody(port));
             }
 
-            assertEquals("rate-limited", reply.slug(), reply.body());
-            assertTrue(reply.body().contains("changes too often"), reply.body());
-            assertTrue(port > NodeRoutes.CHANGES, "refused already at " + port);
-            assertEquals(200, client.ask("PUT", path, reach(port - 1)).status());
+            assertEquals("rate-limited", response.slug(), response.body());
+            assertTrue(response.body().contains("changes too often"), response.body());
+            assertTrue(port > NodeResource.UPDATE_BURST, "refused already at " + port);
+            assertEquals(200, client.send("PUT", path, endpointsBody(port - 1)).status());
         }
     }
 
-    private static String reach(int port) {
+    private static String endpointsBody(int port) {
         return "{\"endpoints\":{\"addresses\":[\"192.0.2.9\"],\"mainPort\":" + port + ",\"sparePort\":51821}}";
     }
 
-    /** Ten thousand new tokens would push the decisions of others out of the audit chain. */
+    /** Creating ten thousand tokens would flush other entries out of the audit log. */
     @Test
-    void operatorChangesOnlySoMuch_andAnAdminWhatHeLikes() {
+    void throttlesOperatorWritesButNotAdminWrites() {
         ClusterId cluster = ClusterId.of(1);
-        CertificateAuthority authority = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
-        TrustBundle believed = TrustBundle.of(authority.certificate());
+        CertificateAuthority ca = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
+        TrustBundle trustedCas = TrustBundle.of(ca.certificate());
         InstantSource clock = InstantSource.system();
         try (EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")))) {
-            Doorkeeper door = new Doorkeeper(
+            AuthFilter auth = new AuthFilter(
                     embedded.fabric(),
-                    new ClusterTrustManager(() -> believed, cluster, identity -> true, clock),
+                    new ClusterTrustManager(() -> trustedCas, cluster, identity -> true, clock),
                     new RejectionAggregator(),
                     new RateLimiter(() -> 0, 1, 1),
-                    new Sessions(clock),
-                    new People(embedded.fabric(), clock),
+                    new SessionStore(clock),
+                    new OidcAuthenticator(embedded.fabric(), clock),
                     clock);
-            for (int i = 0; i < Doorkeeper.CHANGES_OF_OPERATOR; i++) {
-                door.spendChange(caller(1, AccessLevel.OPERATOR));
-                door.spendChange(caller(2, AccessLevel.ADMIN));
+            for (int i = 0; i < AuthFilter.OPERATOR_WRITE_BURST; i++) {
+                auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR));
+                auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
             }
-            assertThrows(ProblemException.class, () -> door.spendChange(caller(1, AccessLevel.OPERATOR)));
-            door.spendChange(caller(2, AccessLevel.ADMIN));
-            door.spendChange(caller(3, AccessLevel.OPERATOR));
+            assertThrows(ProblemException.class, () -> auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR)));
+            auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
+            auth.rateLimitWrite(caller(3, AccessLevel.OPERATOR));
         }
     }
 
     private static Caller caller(int number, AccessLevel access) {
-        return new Caller.Credentialed(
+        return new Caller.OperatorUser(
                 new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
     }
 
     @Test
-    void crowdThatJoinsFromOneAddressIsNotHeldUp() throws Exception {
-        try (LoneManager manager = LoneManager.start(3)) {
-            String token = manager.token(Role.PEER, 0).text();
-            Client nobody = manager.nobody();
-            KeyPair pair = KeyPairs.generateP256();
+    void manyJoinsFromOneAddressAreNotThrottled() throws Exception {
+        try (TestManager manager = TestManager.start(3)) {
+            String token = manager.issueToken(Role.PEER, 0).text();
+            TestRestClient anonymous = manager.anonymousClient();
+            KeyPair keyPair = KeyPairs.generateP256();
             for (int i = 0; i < 10; i++) {
                 assertEquals(
                         200,
-                        nobody.ask("POST", "/v1/join", LoneManager.request(token, Role.PEER, null, pair))
+                        anonymous
+                                .send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair))
                                 .status());
             }
         }

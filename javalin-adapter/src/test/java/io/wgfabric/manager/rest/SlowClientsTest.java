@@ -25,20 +25,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Opens connections that clients hold by doing little. All except the silent ones send something from time to time, so
- * that a timeout which begins anew with every byte would not end them.
+ * Tests the defenses against slow clients that hold connections open (Slowloris attacks). All but the silent clients
+ * trickle data, so an idle timeout alone would not disconnect them.
  */
 class SlowClientsTest {
-    private static final int OF_EACH_KIND = 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final int CLIENTS_PER_KIND = 20;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** Half of the time that a connection with a credential may be silent. */
-    private static final Duration SOON = Duration.ofSeconds(15);
+    /** Half the idle timeout of an authenticated connection. */
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** The most connections of one member in {@link #few}. */
-    private static final int OF_ONE_MEMBER = 3;
+    /** Maximum connections per member in {@link #smallLimits}. */
+    private static final int MAX_PER_MEMBER = 3;
 
-    /** The default limits, but with shorter times. */
+    /** The default limits with shorter timeouts. */
     private static final ConnectionLimits LIMITS = new ConnectionLimits(
             Duration.ofSeconds(8),
             ConnectionLimits.DEFAULT.rest(),
@@ -53,15 +53,15 @@ class SlowClientsTest {
 
     private static final byte[] NO_SETTINGS = {};
 
-    /** A SETTINGS_INITIAL_WINDOW_SIZE of 0, with which the server may send no byte of any answer's body. */
-    private static final byte[] NO_WINDOW = {0, 4, 0, 0, 0, 0};
+    /** A SETTINGS_INITIAL_WINDOW_SIZE of 0, which prevents the server from sending any response body. */
+    private static final byte[] ZERO_WINDOW = {0, 4, 0, 0, 0, 0};
 
     @SuppressWarnings("NullAway.Init")
-    private static LoneManager manager;
+    private static TestManager manager;
 
     @BeforeAll
     static void start() {
-        manager = LoneManager.start(LIMITS);
+        manager = TestManager.start(LIMITS);
     }
 
     @AfterAll
@@ -69,15 +69,15 @@ class SlowClientsTest {
         manager.close();
     }
 
-    /** The action that a slow client repeats until it fails because the connection is gone. */
-    private interface Tick {
+    /** An action that a slow client repeats until it fails because the connection was closed. */
+    private interface ClientAction {
         void run() throws IOException;
     }
 
-    private record Slow(Kind kind, RawClient client, Tick tick) {
+    private record SlowClient(SlowClientKind kind, RawSocketClient client, ClientAction action) {
         boolean isOpen() {
             try {
-                tick.run();
+                action.run();
                 return true;
             } catch (IOException e) {
                 return false;
@@ -85,147 +85,147 @@ class SlowClientsTest {
         }
     }
 
-    private enum Kind {
-        TCP_ALONE {
+    private enum SlowClientKind {
+        TCP_ONLY {
             @Override
-            Slow open() throws Exception {
-                return silent(RawClient.tcp(manager));
+            SlowClient open() throws Exception {
+                return silent(RawSocketClient.tcp(manager));
             }
         },
-        HALF_A_CLIENT_HELLO {
+        PARTIAL_CLIENT_HELLO {
             @Override
-            Slow open() throws Exception {
-                byte[] hello = RawClient.clientHello(manager);
-                RawClient client = RawClient.tcp(manager);
+            SlowClient open() throws Exception {
+                byte[] hello = RawSocketClient.clientHello(manager);
+                RawSocketClient client = RawSocketClient.tcp(manager);
                 client.write(Arrays.copyOf(hello, hello.length / 2));
                 return silent(client);
             }
         },
-        DRIPPED_CLIENT_HELLO {
+        SLOW_CLIENT_HELLO {
             @Override
-            Slow open() throws Exception {
-                byte[] hello = RawClient.clientHello(manager);
-                RawClient client = RawClient.tcp(manager);
+            SlowClient open() throws Exception {
+                byte[] hello = RawSocketClient.clientHello(manager);
+                RawSocketClient client = RawSocketClient.tcp(manager);
                 int[] next = {0};
-                return new Slow(this, client, () -> {
+                return new SlowClient(this, client, () -> {
                     client.write(new byte[] {hello[Math.min(next[0]++, hello.length - 1)]});
                     requireOpen(client);
                 });
             }
         },
-        HANDSHAKE_ALONE {
+        HANDSHAKE_ONLY {
             @Override
-            Slow open() throws Exception {
-                return silent(RawClient.tls(manager, "http/1.1"));
+            SlowClient open() throws Exception {
+                return silent(RawSocketClient.tls(manager, "http/1.1"));
             }
         },
-        DRIPPED_HEADERS {
+        SLOW_HEADERS {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.tls(manager, "http/1.1");
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
                 client.write("GET /healthz HTTP/1.1\r\nHost: a\r\nX: ");
-                return new Slow(this, client, () -> client.write("x"));
+                return new SlowClient(this, client, () -> client.write("x"));
             }
         },
-        DRIPPED_HEADERS_OF_A_SECOND_REQUEST {
+        SLOW_SECOND_REQUEST_HEADERS {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.tls(manager, "http/1.1");
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
                 client.write("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /healthz HTTP/1.1\r\nHost: a\r\nX: ");
-                return new Slow(this, client, () -> client.write("x"));
+                return new SlowClient(this, client, () -> client.write("x"));
             }
         },
-        DRIPPED_BODY {
+        SLOW_BODY {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.tls(manager, "http/1.1");
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
                 client.write("POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n{");
-                return new Slow(this, client, () -> client.write(" "));
+                return new SlowClient(this, client, () -> client.write(" "));
             }
         },
-        UNREAD_ANSWERS {
+        UNREAD_RESPONSES {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.tls(manager, "http/1.1");
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
                 client.write("GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n".repeat(100));
-                return new Slow(this, client, () -> client.write("\r\n"));
+                return new SlowClient(this, client, () -> client.write("\r\n"));
             }
         },
-        PINGS_ALONE {
+        PINGS_ONLY {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.http2(manager, NO_SETTINGS);
-                return new Slow(this, client, () -> ping(client));
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.http2(manager, NO_SETTINGS);
+                return new SlowClient(this, client, () -> ping(client));
             }
         },
-        ANSWERS_WITHOUT_A_WINDOW {
+        ZERO_FLOW_CONTROL_WINDOW {
             @Override
-            Slow open() throws Exception {
-                RawClient client = RawClient.http2(manager, NO_WINDOW);
+            SlowClient open() throws Exception {
+                RawSocketClient client = RawSocketClient.http2(manager, ZERO_WINDOW);
                 for (int stream = 1; stream < 20; stream += 2) {
-                    client.write(RawClient.frame(
-                            RawClient.HEADERS,
-                            RawClient.END_STREAM | RawClient.END_HEADERS,
+                    client.write(RawSocketClient.frame(
+                            RawSocketClient.HEADERS,
+                            RawSocketClient.END_STREAM | RawSocketClient.END_HEADERS,
                             stream,
-                            RawClient.get("/openapi.json")));
+                            RawSocketClient.getHeaderBlock("/openapi.json")));
                 }
-                return new Slow(this, client, () -> ping(client));
+                return new SlowClient(this, client, () -> ping(client));
             }
         };
 
-        abstract Slow open() throws Exception;
+        abstract SlowClient open() throws Exception;
 
-        Slow silent(RawClient client) {
-            return new Slow(this, client, () -> requireOpen(client));
+        SlowClient silent(RawSocketClient client) {
+            return new SlowClient(this, client, () -> requireOpen(client));
         }
 
-        static void requireOpen(RawClient client) throws IOException {
+        static void requireOpen(RawSocketClient client) throws IOException {
             if (!client.isOpen(1)) {
                 throw new IOException("closed");
             }
         }
 
-        static void ping(RawClient client) throws IOException {
-            client.write(RawClient.frame(RawClient.PING, 0, 0, new byte[8]));
+        static void ping(RawSocketClient client) throws IOException {
+            client.write(RawSocketClient.frame(RawSocketClient.PING, 0, 0, new byte[8]));
         }
     }
 
     @Test
     @Tag("integration")
-    void slowClientsOfAllKindsHoldUpNobodyAndAreCut() throws Exception {
-        LoneManager.Joined node = manager.join("watching");
-        // This client has a credential: a connection without one is closed after its answer, perhaps just at the next
+    void slowClientsAreDisconnectedWithoutBlockingOthers() throws Exception {
+        TestManager.JoinedNode node = manager.join("watching");
+        // Use a credential: an unauthenticated connection is closed after its response, which could race with the next
         // request.
-        Client normal = manager.operator();
-        try (BufferedReader watch =
-                new BufferedReader(new InputStreamReader(manager.as(node).open("/v1/watch"), StandardCharsets.UTF_8))) {
+        TestRestClient normal = manager.operatorClient();
+        try (BufferedReader watch = new BufferedReader(
+                new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8))) {
             assertTrue(String.valueOf(watch.readLine()).contains("netmap"));
-            List<Slow> slow = new ArrayList<>();
+            List<SlowClient> slow = new ArrayList<>();
             try {
                 open(slow);
-                List<Slow> open = new ArrayList<>(slow);
-                await().atMost(PATIENCE).pollInterval(Duration.ofMillis(200)).until(() -> {
-                    assertEquals(200, normal.ask("GET", "/readyz").status());
-                    assertEquals(List.of(), threadsThatWaitForAClient());
+                List<SlowClient> open = new ArrayList<>(slow);
+                await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(200)).until(() -> {
+                    assertEquals(200, normal.send("GET", "/readyz").status());
+                    assertEquals(List.of(), threadsBlockedOnClient());
                     open.removeIf(client -> !client.isOpen());
                     return open.isEmpty();
                 });
             } finally {
-                for (Slow client : slow) {
+                for (SlowClient client : slow) {
                     client.client().close();
                 }
             }
             assertTrue(String.valueOf(watch.readLine()).contains("ping"), "what came meanwhile");
             manager.join("later");
-            await().atMost(PATIENCE).until(() -> watch.readLine().contains("\"delta\""));
+            await().atMost(TIMEOUT).until(() -> watch.readLine().contains("\"delta\""));
         }
-        await().atMost(PATIENCE).until(() -> newcomers(manager.operator()) == 0);
+        await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(manager.operatorClient()) == 0);
     }
 
-    /** Returns the number of connections that have shown no credential, as the server counts them. */
-    private static int newcomers(Client operator) throws Exception {
+    /** Returns the number of unauthenticated connections according to the server's metrics. */
+    private static int unauthenticatedConnections(TestRestClient operator) throws Exception {
         String name = "fabric_connections_new ";
-        return operator.ask("GET", "/metrics")
+        return operator.send("GET", "/metrics")
                 .body()
                 .lines()
                 .filter(line -> line.startsWith(name))
@@ -235,10 +235,10 @@ class SlowClientsTest {
     }
 
     /**
-     * Returns the server's threads that wait for a client. There are few threads, so each one that waits is missed by
-     * the other clients.
+     * Returns the server threads that are blocked on a client. The pool is small, so each one reduces capacity for
+     * other clients.
      */
-    private static List<String> threadsThatWaitForAClient() {
+    private static List<String> threadsBlockedOnClient() {
         List<String> waiting = new ArrayList<>();
         Thread.getAllStackTraces().forEach((thread, stack) -> {
             boolean blocks = Arrays.stream(stack)
@@ -250,126 +250,127 @@ class SlowClientsTest {
         return waiting;
     }
 
-    /** @param bodies the bodies of unknown length that one source may send at once */
-    private static ConnectionLimits few(int newcomers, int bodies) {
-        Duration ages = Duration.ofMinutes(5);
+    /** @param bodies the number of concurrent bodies of unknown length allowed per source */
+    private static ConnectionLimits smallLimits(int maxUnauthenticated, int bodies) {
+        Duration longTimeout = Duration.ofMinutes(5);
         int kib = RestService.MAX_BODY_BYTES / 1024 + 1;
         return new ConnectionLimits(
-                ages,
-                ages,
-                ages,
-                ages,
-                ages,
-                ages,
-                newcomers,
+                longTimeout,
+                longTimeout,
+                longTimeout,
+                longTimeout,
+                longTimeout,
+                longTimeout,
+                maxUnauthenticated,
                 100,
-                OF_ONE_MEMBER,
+                MAX_PER_MEMBER,
                 ConnectionLimits.SHARE * bodies * kib);
     }
 
     @Test
-    void bodiesBeyondTheLimitOfTheirSourceAreRefusedUntilOthersAreWhole() throws Exception {
+    void rejectsBodiesWhileSourceBufferLimitIsReached() throws Exception {
         int limit = 3;
-        try (LoneManager guarded = LoneManager.start(few(100, limit))) {
-            Client normal = guarded.operator();
-            assertEquals(200, normal.ask("GET", "/readyz").status());
-            RawClient slow = RawClient.http2(guarded, NO_SETTINGS);
-            byte[] post = RawClient.block("POST", "/v1/join");
+        try (TestManager limited = TestManager.start(smallLimits(100, limit))) {
+            TestRestClient normal = limited.operatorClient();
+            assertEquals(200, normal.send("GET", "/readyz").status());
+            RawSocketClient slow = RawSocketClient.http2(limited, NO_SETTINGS);
+            byte[] post = RawSocketClient.headerBlock("POST", "/v1/join");
             for (int stream = 1; stream < 2 * limit; stream += 2) {
-                slow.write(RawClient.frame(RawClient.HEADERS, RawClient.END_HEADERS, stream, post));
+                slow.write(RawSocketClient.frame(RawSocketClient.HEADERS, RawSocketClient.END_HEADERS, stream, post));
             }
-            // A request that is refused before its body was read may end with a reset (RFC 9113, section 8.1), for
-            // which Java 17 throws an exception.
-            await().atMost(PATIENCE)
+            // A request rejected before its body is read may end with a stream reset (RFC 9113 section 8.1), which Java
+            // 17 reports as an exception.
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> normal.ask("POST", "/v1/tokens", "{}").status() == 503);
-            assertEquals(200, normal.ask("GET", "/readyz").status());
+                    .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 503);
+            assertEquals(200, normal.send("GET", "/readyz").status());
             slow.close();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> normal.ask("POST", "/v1/tokens", "{}").status() == 400);
+                    .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 400);
         }
     }
 
-    /** A client that holds all places must not keep out the next ones, nor those behind the same address. */
+    /** A client that occupies all connection slots must not lock out later clients, even those at the same address. */
     @Test
-    void ofTooManyNewcomersTheOldestGoesAndTheNewestIsServed() throws Exception {
+    void evictsOldestUnauthenticatedConnectionAtLimit() throws Exception {
         int limit = 3;
-        try (LoneManager guarded = LoneManager.start(few(limit, 100))) {
-            // This client has shown a credential, so it does not count as a newcomer.
-            Client known = guarded.operator();
-            assertEquals(200, known.ask("GET", "/healthz").status());
-            List<RawClient> silent = new ArrayList<>();
-            // The connections are opened one after the other, since the server may accept simultaneous ones in any
-            // order.
+        try (TestManager limited = TestManager.start(smallLimits(limit, 100))) {
+            // This client is authenticated, so it does not count toward the limit.
+            TestRestClient authenticated = limited.operatorClient();
+            assertEquals(200, authenticated.send("GET", "/healthz").status());
+            List<RawSocketClient> silent = new ArrayList<>();
+            // Connect sequentially, because the server may accept concurrent connections in any order.
             for (int i = 1; i <= limit; i++) {
-                int there = i;
-                silent.add(RawClient.tcp(guarded));
-                await().atMost(PATIENCE).until(() -> newcomers(known) == there);
+                int expected = i;
+                silent.add(RawSocketClient.tcp(limited));
+                await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(authenticated) == expected);
             }
 
-            assertEquals(200, guarded.nobody().ask("GET", "/healthz").status());
+            assertEquals(200, limited.anonymousClient().send("GET", "/healthz").status());
 
-            await().atMost(PATIENCE).until(() -> !silent.get(0).isOpen(100));
+            await().atMost(TIMEOUT).until(() -> !silent.get(0).isOpen(100));
             assertTrue(silent.get(limit - 1).isOpen(1));
-            assertEquals(limit, newcomers(known));
-            assertEquals(200, known.ask("GET", "/healthz").status());
-            for (RawClient client : silent) {
+            assertEquals(limit, unauthenticatedConnections(authenticated));
+            assertEquals(200, authenticated.send("GET", "/healthz").status());
+            for (RawSocketClient client : silent) {
                 client.close();
             }
         }
     }
 
-    /** A peer's certificate opens no more places than its share; the oldest of its connections gives way. */
+    /** A peer certificate is limited to its share of connections; beyond that, its oldest is closed. */
     @Test
-    void ofTooManyConnectionsOfOneMemberTheOldestGoes() throws Exception {
-        try (LoneManager guarded = LoneManager.start(few(100, 100))) {
-            SSLContext member = guarded.join("many").tls();
-            Client operator = guarded.operator();
-            List<RawClient> all = new ArrayList<>();
-            for (int i = 0; i <= OF_ONE_MEMBER; i++) {
-                all.add(RawClient.tls(guarded, member, "http/1.1"));
-                // In TLS 1.3 the client is done first, so the server might else finish two handshakes in another order.
-                await().atMost(PATIENCE).until(() -> newcomers(operator) == 0);
+    void evictsOldestConnectionOfMemberAtLimit() throws Exception {
+        try (TestManager limited = TestManager.start(smallLimits(100, 100))) {
+            SSLContext member = limited.join("many").tls();
+            TestRestClient operator = limited.operatorClient();
+            List<RawSocketClient> connections = new ArrayList<>();
+            for (int i = 0; i <= MAX_PER_MEMBER; i++) {
+                connections.add(RawSocketClient.tls(limited, member, "http/1.1"));
+                // In TLS 1.3 the client finishes first, so wait to keep the server from completing handshakes out of
+                // order.
+                await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(operator) == 0);
             }
 
-            await().atMost(PATIENCE).until(() -> !all.get(0).isOpen(100));
-            assertTrue(all.get(OF_ONE_MEMBER).isOpen(1));
-            for (RawClient client : all) {
+            await().atMost(TIMEOUT).until(() -> !connections.get(0).isOpen(100));
+            assertTrue(connections.get(MAX_PER_MEMBER).isOpen(1));
+            for (RawSocketClient client : connections) {
                 client.close();
             }
         }
     }
 
-    /** One source must not take all memory with occasional requests that anybody may send. */
+    /** One source must not be able to exhaust memory with occasional unauthenticated requests. */
     @Test
-    void whoHasShownNoCredentialIsGoneSoonAfterItsAnswer() throws Exception {
-        try (LoneManager guarded = LoneManager.start(ConnectionLimits.DEFAULT)) {
-            Client known = guarded.operator();
+    void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
+        try (TestManager limited = TestManager.start(ConnectionLimits.DEFAULT)) {
+            TestRestClient authenticated = limited.operatorClient();
             for (int i = 0; i < 3; i++) {
-                assertEquals(200, guarded.nobody().ask("GET", "/healthz").status());
+                assertEquals(
+                        200, limited.anonymousClient().send("GET", "/healthz").status());
             }
-            assertEquals(3, newcomers(known));
-            await().atMost(SOON).until(() -> newcomers(known) == 0);
-            assertEquals(200, known.ask("GET", "/healthz").status());
+            assertEquals(3, unauthenticatedConnections(authenticated));
+            await().atMost(SHORT_TIMEOUT).until(() -> unauthenticatedConnections(authenticated) == 0);
+            assertEquals(200, authenticated.send("GET", "/healthz").status());
         }
     }
 
-    private static void open(List<Slow> into) throws Exception {
+    private static void open(List<SlowClient> clients) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(8);
         try {
-            List<Callable<Slow>> all = new ArrayList<>();
-            for (int i = 0; i < OF_EACH_KIND; i++) {
-                for (Kind kind : Kind.values()) {
-                    // If many tests run at once, a handshake may take longer than this server waits for it.
-                    all.add(() -> await().pollDelay(Duration.ZERO)
-                            .atMost(PATIENCE)
+            List<Callable<SlowClient>> tasks = new ArrayList<>();
+            for (int i = 0; i < CLIENTS_PER_KIND; i++) {
+                for (SlowClientKind kind : SlowClientKind.values()) {
+                    // When many tests run in parallel, a handshake may exceed the server's timeout, so retry.
+                    tasks.add(() -> await().pollDelay(Duration.ZERO)
+                            .atMost(TIMEOUT)
                             .ignoreExceptionsInstanceOf(IOException.class)
                             .until(kind::open, Objects::nonNull));
                 }
             }
-            for (Future<Slow> opened : threads.invokeAll(all)) {
-                into.add(opened.get());
+            for (Future<SlowClient> opened : threads.invokeAll(tasks)) {
+                clients.add(opened.get());
             }
         } finally {
             threads.shutdownNow();

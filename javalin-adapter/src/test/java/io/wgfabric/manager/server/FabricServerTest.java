@@ -13,7 +13,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Role;
 import io.wgfabric.javalin.cli.FabricCommand;
-import io.wgfabric.manager.rest.StagedLog;
+import io.wgfabric.manager.rest.FaultInjectingLog;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -161,7 +161,7 @@ class FabricServerTest {
     @Test
     @Tag("integration")
     void removedManagerThatMissedTheEndOfItsVoteStopsOnceTheOthersHaveALeader() throws Exception {
-        List<StagedLog> logs = new ArrayList<>();
+        List<FaultInjectingLog> logs = new ArrayList<>();
         try (FabricServer first =
                 FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1), staged(logs));
@@ -173,7 +173,7 @@ class FabricServerTest {
 
             logs.get(0).loseLeader();
             assertThrows(TimeoutException.class, () -> stop.get(15, TimeUnit.SECONDS), "its vote may be needed");
-            logs.get(0).regainMajority();
+            logs.get(0).restoreQuorum();
 
             assertTrue(stop.get(30, TimeUnit.SECONDS), "it does not wait for the minute of one that is cut off");
             assertEquals(1, second.fabric().view().nodes().size(), "it knows that it was removed");
@@ -181,9 +181,9 @@ class FabricServerTest {
     }
 
     /** Returns an environment whose logs can be staged, and are added to this list. */
-    private static Environment staged(List<StagedLog> logs) {
+    private static Environment staged(List<FaultInjectingLog> logs) {
         return TestCluster.environment(place -> {
-            StagedLog log = new StagedLog(LogOpener.jgroups(place));
+            FaultInjectingLog log = new FaultInjectingLog(LogOpener.jgroups(place));
             logs.add(log);
             return log;
         });
@@ -303,7 +303,7 @@ class FabricServerTest {
 
     @Test
     void managerWhoseReplicaStopsStopsAndSaysWhy() throws Exception {
-        List<StagedLog> logs = new ArrayList<>();
+        List<FaultInjectingLog> logs = new ArrayList<>();
         try (FabricServer server =
                 FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             logs.get(0).halt(new IOException("no space left"));
@@ -317,10 +317,10 @@ class FabricServerTest {
 
     @Test
     void withoutAMajority_aWriteIsRefusedInOneLine_andAReadIsMarked() throws Exception {
-        List<StagedLog> logs = new ArrayList<>();
+        List<FaultInjectingLog> logs = new ArrayList<>();
         try (FabricServer server =
                 FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
-            logs.get(0).loseMajority("no majority of the managers answers");
+            logs.get(0).loseQuorum("no majority of the managers answers");
             for (String[] read :
                     new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
                 StringWriter warning = new StringWriter();
@@ -342,16 +342,16 @@ class FabricServerTest {
 
     @Test
     void aJoinWaitsUntilTheManagersHaveALeaderAgain() throws Exception {
-        List<StagedLog> logs = new ArrayList<>();
+        List<FaultInjectingLog> logs = new ArrayList<>();
         try (FabricServer server =
                 FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
             String token = TestCluster.token(server, Role.PEER, 1);
-            StagedLog log = logs.get(0);
-            log.loseMajority("no majority of the managers answers");
+            FaultInjectingLog log = logs.get(0);
+            log.loseQuorum("no majority of the managers answers");
             CompletableFuture<TestPeer> joining =
                     CompletableFuture.supplyAsync(() -> joined(cluster.data("p1"), token));
-            await().until(() -> log.askedInVain() > 2);
-            log.regainMajority();
+            await().until(() -> log.rejectionCount() > 2);
+            log.restoreQuorum();
 
             assertEquals(
                     "p1",

@@ -1,0 +1,247 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.PolicyVersion;
+import io.wgfabric.api.PortRange;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Selector;
+import io.wgfabric.core.access.FlowEndpoint;
+import io.wgfabric.core.access.PolicyEvaluator;
+import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
+import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
+import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for the access policy. */
+final class AccessPolicyResource {
+
+    /** The policy that is equivalent to having no policy. */
+    private static final AccessPolicy ALLOW_ALL =
+            new AccessPolicy(null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null)), null);
+
+    private final ManagerContext context;
+    private final RouteSupport support;
+
+    AccessPolicyResource(ManagerContext context, RouteSupport support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    private static List<PolicyVersion> versions(FabricView view) {
+        return view.cluster().map(Cluster::policyVersions).orElse(List.of());
+    }
+
+    private static Optional<AccessPolicy> activePolicy(FabricView view) {
+        return view.cluster().flatMap(Cluster::accessPolicy);
+    }
+
+    private static List<FlowEndpoint> nodes(FabricView view) {
+        return view.nodes().stream()
+                .filter(Node::isActive)
+                .map(FlowEndpoint::of)
+                .toList();
+    }
+
+    private Optional<String> unfilteredReason(Node node) {
+        return context.presence()
+                .last(Objects.requireNonNullElse(node.routing().gateway(), node.id()))
+                .flatMap(last -> Optional.ofNullable(last.heartbeat().open()));
+    }
+
+    void show(RestExchange exchange) {
+        support.respondToRead(exchange, support.readLatest(), read -> {
+            List<PolicyVersion> versions = versions(read.view());
+            PolicyVersion latest = versions.isEmpty() ? null : versions.get(versions.size() - 1);
+            return new PolicyResponse(
+                    latest == null ? null : latest.number(),
+                    latest == null ? null : latest.since(),
+                    latest == null ? null : author(read.view(), latest),
+                    latest == null ? null : latest.policy(),
+                    latest == null || latest.policy() == null
+                            ? List.of()
+                            : read.view().nodes().stream()
+                                    .flatMap(node -> unfilteredReason(node).stream()
+                                            .map(reason -> new UnfilteredNode(node.name(), reason)))
+                                    .toList(),
+                    read.staleFlag());
+        });
+    }
+
+    private static String author(FabricView view, PolicyVersion version) {
+        return view.operators().stream()
+                .filter(operator -> operator.id().text().equals(version.by().id()))
+                .map(operator -> operator.name())
+                .findFirst()
+                .orElse(version.by().id());
+    }
+
+    void listVersions(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                support.readLatest(),
+                read -> new PolicyVersionsResponse(versions(read.view()).stream()
+                        .map(version -> new PolicyVersionInfo(
+                                version.number(),
+                                version.since(),
+                                author(read.view(), version),
+                                version.policy() == null
+                                        ? null
+                                        : version.policy().rules().size(),
+                                version.policy()))
+                        .toList()));
+    }
+
+    void test(RestExchange exchange) {
+        AccessPolicy policy = parsePolicy(exchange);
+        support.respondToRead(
+                exchange,
+                support.readLatest(),
+                read -> effect(policy, activePolicy(read.view()).orElse(null), read.view()));
+    }
+
+    /** @throws ProblemException if the policy is invalid, regardless of which nodes exist */
+    private static AccessPolicy parsePolicy(RestExchange exchange) {
+        AccessPolicy policy = RouteSupport.parseBody(exchange, AccessPolicy.class);
+        policy.validationError().ifPresent(problem -> {
+            throw RouteSupport.invalid(problem);
+        });
+        return policy;
+    }
+
+    /**
+     * Computes the effect of a policy.
+     *
+     * @param previous the previous policy, or null if there was none
+     */
+    private static PolicyImpact effect(AccessPolicy policy, @Nullable AccessPolicy previous, FabricView view) {
+        PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
+        PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
+        return new PolicyImpact(
+                policy.rules().size(),
+                policy.tests().size(),
+                check.runTests(),
+                change == null ? null : change.pairs(),
+                change == null ? null : change.newlyDenied(),
+                change == null ? null : change.newlyAllowed());
+    }
+
+    void set(RestExchange exchange) {
+        AccessPolicy policy = parsePolicy(exchange);
+        List<String> failures =
+                new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
+        if (!failures.isEmpty()) {
+            throw RouteSupport.invalid("the policy is not set: " + String.join("; ", failures));
+        }
+        submit(exchange, policy);
+    }
+
+    void remove(RestExchange exchange) {
+        submit(exchange, null);
+    }
+
+    /**
+     * Sets a policy and responds with its effect. A retry gets the original response, because the effect is computed
+     * against the version preceding the one that the command created.
+     */
+    private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
+        RequestId requestId = RouteSupport.requestId(exchange);
+        support.respondAsync(
+                exchange,
+                context.fabric().submit(exchange.caller().actor(), requestId, new Command.SetPolicy(policy)),
+                200,
+                outcome -> {
+                    int number = outcome.orThrow().events().stream()
+                            .filter(Event.PolicySet.class::isInstance)
+                            .map(event -> ((Event.PolicySet) event).number())
+                            .findFirst()
+                            .orElse(0);
+                    FabricView view = context.fabric().view();
+                    AccessPolicy previous = versions(view).stream()
+                            .filter(version -> version.number() == number - 1)
+                            .findFirst()
+                            .map(PolicyVersion::policy)
+                            .orElse(null);
+                    return effect(policy == null ? ALLOW_ALL : policy, previous, view);
+                });
+    }
+
+    void explain(RestExchange exchange) {
+        String from = requiredParam(exchange, "from");
+        String to = requiredParam(exchange, "to");
+        PortRange ports;
+        try {
+            ports = PortRange.parse(requiredParam(exchange, "port"));
+        } catch (IllegalArgumentException e) {
+            throw RouteSupport.invalid("?port= " + e.getMessage());
+        }
+        support.respondToRead(exchange, support.readLatest(), read -> explain(read.view(), from, to, ports));
+    }
+
+    private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
+        FlowEndpoint source = resolveParty(view, from);
+        FlowEndpoint target = resolveParty(view, to);
+        AccessPolicy policy = activePolicy(view).orElse(null);
+        if (policy == null) {
+            return new PolicyExplanation(true, "there is no access policy, so every node reaches every other", null);
+        }
+        OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
+        if (rule.isPresent()) {
+            return new PolicyExplanation(
+                    true,
+                    "rule " + (rule.getAsInt() + 1) + " opens it: "
+                            + policy.rules().get(rule.getAsInt()),
+                    rule.getAsInt() + 1);
+        }
+        String warning = target.name() == null
+                ? ""
+                : view.node(target.name())
+                        .flatMap(this::unfilteredReason)
+                        .map(reason -> "; but " + to + " lets in everything: " + reason)
+                        .orElse("");
+        return new PolicyExplanation(false, "no rule opens " + ports + " from " + from + " to " + to + warning, null);
+    }
+
+    /** Resolves a node name, ID or address to a node, or otherwise to a routed subnet or the internet. */
+    private static FlowEndpoint resolveParty(FabricView view, String text) {
+        if (text.equals(Selector.INTERNET.value())) {
+            return FlowEndpoint.of(Prefix.parse("0.0.0.0/0"));
+        }
+        try {
+            Address address = Address.parse(text);
+            return view.node(address).map(FlowEndpoint::of).orElseGet(() -> FlowEndpoint.of(address.toPrefix()));
+        } catch (IllegalArgumentException e) {
+            return text.indexOf('/') < 0 ? FlowEndpoint.of(NodeResource.find(view, text)) : parseSubnet(text);
+        }
+    }
+
+    private static FlowEndpoint parseSubnet(String text) {
+        try {
+            return FlowEndpoint.of(Prefix.parse(text));
+        } catch (IllegalArgumentException e) {
+            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static String requiredParam(RestExchange exchange, String name) {
+        return Stream.ofNullable(exchange.queryParam(name))
+                .filter(value -> !value.isBlank())
+                .findFirst()
+                .orElseThrow(() -> RouteSupport.invalid("?" + name + "= is missing"));
+    }
+}

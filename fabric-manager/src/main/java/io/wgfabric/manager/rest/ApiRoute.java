@@ -1,0 +1,131 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.core.wire.Page;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of the {@link RouteTable}, used both to serve requests and by the {@link OpenApiGenerator}.
+ *
+ * @param handler invoked only for allowed callers
+ * @param summary a one-line description
+ */
+record ApiRoute(
+        String method,
+        String path,
+        Set<AccessRequirement> allowed,
+        Consumer<RestExchange> handler,
+        String summary,
+        RequestSpec input,
+        ResponseSpec output) {
+    static final String GET = "GET";
+    static final String POST = "POST";
+    static final String PUT = "PUT";
+    static final String DELETE = "DELETE";
+
+    static final String JSON = "application/json";
+
+    /**
+     * Describes a route's request.
+     *
+     * @param body the record to which the body is deserialized
+     * @param usesIdempotencyKey whether the request is a write that an {@code Idempotency-Key} makes safe to retry
+     */
+    record RequestSpec(@Nullable Class<?> body, List<QueryParam> queries, boolean usesIdempotencyKey) {}
+
+    /** A query parameter. All query parameters are documented as optional. */
+    record QueryParam(String name, Class<?> type, String description) {}
+
+    /**
+     * Describes a route's response.
+     *
+     * @param status the status on success
+     * @param mediaType the media type, or null if there is no body
+     * @param bodyType the record from which a JSON body is serialized
+     * @param itemType the item record if the body is a {@link Page}
+     * @param errorStatuses error statuses in addition to those derived from the route's other properties
+     */
+    record ResponseSpec(
+            int status,
+            @Nullable String mediaType,
+            @Nullable Class<?> bodyType,
+            @Nullable Class<?> itemType,
+            Set<Integer> errorStatuses) {}
+
+    /** Creates a route without a summary. A test fails unless one is added. */
+    static ApiRoute of(String method, String path, Set<AccessRequirement> allowed, Consumer<RestExchange> handler) {
+        return new ApiRoute(
+                method,
+                path,
+                allowed,
+                handler,
+                "",
+                new RequestSpec(null, List.of(), !method.equals(GET)),
+                new ResponseSpec(204, null, null, null, Set.of()));
+    }
+
+    String name() {
+        return method + " " + path;
+    }
+
+    ApiRoute withSummary(String newSummary) {
+        return new ApiRoute(method, path, allowed, handler, newSummary, input, output);
+    }
+
+    ApiRoute accepts(Class<?> body) {
+        return with(new RequestSpec(body, input.queries, input.usesIdempotencyKey));
+    }
+
+    ApiRoute query(String name, Class<?> type, String description) {
+        Stream<QueryParam> queries =
+                Stream.concat(input.queries.stream(), Stream.of(new QueryParam(name, type, description)));
+        return with(new RequestSpec(input.body, queries.toList(), input.usesIdempotencyKey));
+    }
+
+    /** Marks a write that needs no {@code Idempotency-Key}: its body has a request ID, or repeating it is harmless. */
+    ApiRoute withoutIdempotencyKey() {
+        return with(new RequestSpec(input.body, input.queries, false));
+    }
+
+    ApiRoute returns(Class<?> bodyType) {
+        return returns(200, bodyType);
+    }
+
+    ApiRoute returns(int status, Class<?> bodyType) {
+        return with(new ResponseSpec(status, JSON, bodyType, null, output.errorStatuses));
+    }
+
+    /** Declares that the response is a paginated list. */
+    ApiRoute returnsPage(Class<?> itemType) {
+        return returnsPage(itemType, 1_000);
+    }
+
+    /** @param maxLimit the maximum page size */
+    ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
+        return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
+                .query("limit", int.class, "At most so many items, 1 to " + maxLimit + ".")
+                .query("after", String.class, "Begin after the item that the part before named as 'next'.");
+    }
+
+    /** Declares a non-JSON response. */
+    ApiRoute produces(String mediaType) {
+        return with(new ResponseSpec(200, mediaType, null, null, output.errorStatuses));
+    }
+
+    /** Declares error statuses in addition to those derived from the route's inputs and allowed callers. */
+    ApiRoute failsWith(Integer... statuses) {
+        return with(
+                new ResponseSpec(output.status, output.mediaType, output.bodyType, output.itemType, Set.of(statuses)));
+    }
+
+    private ApiRoute with(RequestSpec newInput) {
+        return new ApiRoute(method, path, allowed, handler, summary, newInput, output);
+    }
+
+    private ApiRoute with(ResponseSpec newOutput) {
+        return new ApiRoute(method, path, allowed, handler, summary, input, newOutput);
+    }
+}

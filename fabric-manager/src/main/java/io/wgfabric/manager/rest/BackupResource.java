@@ -1,0 +1,30 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.wire.ProblemType;
+import java.util.concurrent.Semaphore;
+
+/** Handles {@code GET /v1/backup}: returns a sealed copy of the latest state, confirmed by a quorum. */
+final class BackupResource {
+    /** Allows one backup at a time, because each uses several times the state's size in memory. */
+    private final Semaphore permit = new Semaphore(1);
+
+    private final ManagerContext context;
+    private final RouteSupport support;
+
+    BackupResource(ManagerContext context, RouteSupport support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void backup(RestExchange exchange) {
+        if (!permit.tryAcquire()) {
+            throw new ProblemException(503, ProblemType.OVERLOADED, "a backup is being made already; ask again");
+        }
+        support.respondWithBytes(exchange, context.fabric().freshState(), this::seal, permit::release);
+    }
+
+    private byte[] seal(FabricState state) {
+        return context.keyring().backup(state, context.clock().instant());
+    }
+}

@@ -1,0 +1,37 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Node;
+import io.wgfabric.core.manager.CertificateIssuer;
+import io.wgfabric.core.wire.CertificateRequest;
+import java.security.cert.X509Certificate;
+
+/** REST endpoint at which a member renews its certificate. */
+final class CertificateResource {
+    private final CertificateIssuer issuer;
+
+    CertificateResource(ManagerContext context) {
+        issuer = new CertificateIssuer(context.keyring(), context.clock());
+    }
+
+    void renew(RestExchange exchange) {
+        CertificateRequest request = RouteSupport.parseBody(exchange, CertificateRequest.class);
+        X509Certificate[] chain = exchange.request().certificates();
+        if (chain == null) {
+            throw new IllegalStateException("a member was recognised without its certificate");
+        }
+        exchange.header("Cache-Control", "no-store");
+        RouteSupport.sendJson(
+                exchange, 200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));
+    }
+
+    private static Node node(RestExchange exchange) {
+        Caller caller = exchange.caller();
+        if (caller instanceof Caller.Member member) {
+            return member.node();
+        }
+        if (caller instanceof Caller.ExpiredMember expired) {
+            return expired.node();
+        }
+        throw new IllegalStateException("only a member has a certificate");
+    }
+}

@@ -1,0 +1,115 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.manager.devices.DeviceConfigWriter;
+import io.wgfabric.manager.devices.QrImage;
+import java.security.SecureRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** REST endpoints for adding devices and configuring gateways. Other device operations use the node endpoints. */
+final class DeviceResource {
+    private final ManagerContext context;
+    private final RouteSupport support;
+
+    DeviceResource(ManagerContext context, RouteSupport support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void add(RestExchange exchange) {
+        AddDeviceRequest body = RouteSupport.parseBody(exchange, AddDeviceRequest.class);
+        respond(
+                exchange,
+                body,
+                key -> context.devices().add(exchange.caller().actor(), RouteSupport.requestId(exchange), body, key));
+    }
+
+    void join(RestExchange exchange) {
+        DeviceJoinRequest join = RouteSupport.parseBody(exchange, DeviceJoinRequest.class);
+        respond(
+                exchange,
+                join.device(),
+                key -> context.devices()
+                        .join(
+                                join,
+                                RouteSupport.requestId(exchange),
+                                key,
+                                exchange.caller().remoteAddress()));
+    }
+
+    private void respond(
+            RestExchange exchange, AddDeviceRequest body, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
+        PublicKey providedKey = body.publicKey();
+        PrivateKey generatedKey = PrivateKey.generate(new SecureRandom());
+        exchange.header("Cache-Control", "no-store");
+        support.respondAsync(
+                exchange, admit.apply(providedKey == null ? generatedKey.publicKey() : providedKey), 201, config -> {
+                    String file = new DeviceConfigWriter(config, providedKey == null ? generatedKey : null).conf();
+                    generatedKey.wipe();
+                    return new AddDeviceResponse(
+                            config,
+                            DeviceConfigWriter.tunnelName(config.name()) + ".conf",
+                            file,
+                            providedKey == null
+                                    ? QrImage.of(file).map(QrImage::svg).orElse(null)
+                                    : null,
+                            context.fabric()
+                                    .view()
+                                    .node(config.id())
+                                    .filter(Node::isPending)
+                                    .isPresent());
+                });
+    }
+
+    void importServer(RestExchange exchange) {
+        DeviceImportRequest server = RouteSupport.parseBody(exchange, DeviceImportRequest.class);
+        support.respondAsync(
+                exchange,
+                context.devices().importServer(exchange.caller().actor(), RouteSupport.requestId(exchange), server),
+                200,
+                gateways -> gateways);
+    }
+
+    void listGateways(RestExchange exchange) {
+        support.respondToRead(exchange, support.readLatest(), read -> DeviceAdmission.list(read.view()));
+    }
+
+    void setGateways(RestExchange exchange) {
+        SetGatewaysRequest body = RouteSupport.parseBody(exchange, SetGatewaysRequest.class);
+        support.respondAsync(
+                exchange,
+                context.devices().setGateways(exchange.caller().actor(), RouteSupport.requestId(exchange), body),
+                200,
+                gateways -> gateways);
+    }
+
+    void gatewayKeys(RestExchange exchange) {
+        NodeId node = NodeResource.find(context.fabric().view(), exchange.pathParam("id"))
+                .id();
+        exchange.header("Cache-Control", "no-store");
+        try {
+            RouteSupport.sendJson(
+                    exchange,
+                    200,
+                    context.devices()
+                            .keysFor(node)
+                            .orElseThrow(() -> new ProblemException(
+                                    403, Rejection.Reason.NOT_ALLOWED, "only a gateway gets these keys")));
+        } catch (CryptoException e) {
+            throw NodeResource.secretsUnavailable();
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import java.util.concurrent.CompletionStage;
+
+/** REST endpoint at which a node joins the cluster. */
+final class JoinResource {
+    private final ManagerContext context;
+    private final RouteSupport support;
+    private final AuthFilter auth;
+    private final ManagerMetrics metrics;
+
+    JoinResource(ManagerContext context, RouteSupport support, AuthFilter auth, ManagerMetrics metrics) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.metrics = metrics;
+    }
+
+    void join(RestExchange exchange) {
+        Caller caller = exchange.caller();
+        JoinRequest request;
+        try {
+            request = parseRequest(exchange);
+        } catch (ProblemException e) {
+            auth.rateLimitAnonymous(caller);
+            throw e;
+        }
+        if (!context.admission().wouldAdmit(request.token())) {
+            auth.rateLimitAnonymous(caller);
+        }
+        long startNanos = System.nanoTime();
+        exchange.header("Cache-Control", "no-store");
+        CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress());
+        support.respondAsync(
+                exchange,
+                result.whenComplete((response, failure) -> {
+                    metrics.recordJoin(failure, System.nanoTime() - startNanos);
+                    if (failure == null) {
+                        exchange.request()
+                                .connection()
+                                .markAuthenticated(response.node().id().text());
+                    }
+                }),
+                200,
+                response -> response);
+    }
+
+    private static JoinRequest parseRequest(RestExchange exchange) {
+        JoinRequest request = RouteSupport.parseBody(exchange, JoinRequest.class);
+        if (request.request() == null
+                || request.token() == null
+                || request.role() == null
+                || request.keys() == null
+                || request.endpoints() == null
+                || request.certificateRequest() == null) {
+            throw RouteSupport.invalid("a join needs request, token, role, keys, endpoints and certificateRequest");
+        }
+        return request;
+    }
+}

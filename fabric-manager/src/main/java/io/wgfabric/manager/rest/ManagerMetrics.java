@@ -1,0 +1,256 @@
+package io.wgfabric.manager.rest;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.core.log.LogStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntSupplier;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The Prometheus metrics of a manager. No label value is controlled by callers. Thread-safe. */
+final class ManagerMetrics implements AutoCloseable {
+    private static final Duration[] BUCKETS = {
+        Duration.ofMillis(10),
+        Duration.ofMillis(50),
+        Duration.ofMillis(200),
+        Duration.ofSeconds(1),
+        Duration.ofSeconds(5)
+    };
+
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
+    private final ManagerContext context;
+    private final Timer joinLatency;
+    private final Timer fanOut;
+    private final LongAdder admittedJoins = new LongAdder();
+    private final LongAdder rejectedJoins = new LongAdder();
+    private final LongAdder droppedConnections = new LongAdder();
+    private final Map<String, Counter> rejections = new ConcurrentHashMap<>();
+    private final Map<String, AtomicInteger> nodeCounts = new ConcurrentHashMap<>();
+
+    ManagerMetrics(ManagerContext context, IntSupplier watchers) {
+        this.context = context;
+        // These names violate the Prometheus conventions, and the standard exporters provide the same values.
+        registry.config()
+                .meterFilter(MeterFilter.denyNameStartsWith("system.cpu.count"))
+                .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"));
+        joinLatency = Timer.builder("fabric.join")
+                .description("How long a join takes, refused ones too")
+                .publishPercentileHistogram()
+                .register(registry);
+        FunctionCounter.builder("fabric.joins", admittedJoins, LongAdder::sum)
+                .description("Joins by what came of them")
+                .tag("outcome", "admitted")
+                .register(registry);
+        FunctionCounter.builder("fabric.joins", rejectedJoins, LongAdder::sum)
+                .description("Joins by what came of them")
+                .tag("outcome", "refused")
+                .register(registry);
+        gauge(
+                "fabric.revision",
+                "The revision of the state",
+                c -> c.fabric().view().revision().number());
+        gauge(
+                "fabric.tokens",
+                "Join tokens that are remembered",
+                c -> c.fabric().view().tokens().size());
+        FunctionCounter.builder(
+                        "fabric.replication.refusals",
+                        context,
+                        c -> c.fabric().log().rejectedMessageCount())
+                .description("Messages of managers that were dropped, because who sent them may not")
+                .register(registry);
+        gauge(
+                "fabric.refusals.waiting",
+                "Kinds of refusals that are not in the audit chain yet",
+                c -> c.refusals().pendingCount());
+        FunctionCounter.builder(
+                        "fabric.configuration.drifts", context, c -> c.drift().count())
+                .description("Times that a node's configuration was not the cluster's for long")
+                .register(registry);
+        FunctionCounter.builder(
+                        "fabric.configuration.refusals", context, c -> c.drift().rejectedCount())
+                .description("Configurations that nodes did not believe, as they told this manager")
+                .register(registry);
+        FunctionCounter.builder(
+                        "fabric.configuration.signatures",
+                        context,
+                        c -> c.keyring().signer().signatureCount())
+                .description("Configurations and deltas that were signed here with the key that is used now")
+                .register(registry);
+        gauge(
+                "fabric.clock.offset.seconds",
+                "How far the clock of this manager is ahead of the others'",
+                c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
+        gauge("fabric.time.ahead.seconds", "How far the cluster's time is ahead of its managers' clocks", c -> {
+            Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
+            return StatusResource.toSeconds(
+                    StatusResource.stateTimeSkew(c.fabric().view(), clusterTime));
+        });
+        gauge(
+                "fabric.nodes.open",
+                "Nodes that let in more than the access policy opens",
+                c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
+                        ? 0
+                        : countUnfilteredNodes(c));
+        gauge("fabric.raft.term", "The current term", c -> logStatus(c).term());
+        gauge("fabric.raft.leader", "1 on the leader", c -> logStatus(c).isLeader() ? 1 : 0);
+        gauge(
+                "fabric.raft.leader.known",
+                "1 while this manager knows a leader",
+                c -> logStatus(c).leader() == null ? 0 : 1);
+        gauge(
+                "fabric.raft.voters",
+                "Managers that decide",
+                c -> logStatus(c).voters().size());
+        gauge(
+                "fabric.raft.voters.connected",
+                "Those of them that this one is connected to, and itself",
+                c -> logStatus(c).voters().stream()
+                        .filter(logStatus(c).connected()::contains)
+                        .count());
+        gauge(
+                "fabric.raft.commit.index",
+                "The last committed index",
+                c -> logStatus(c).commitIndex());
+        gauge(
+                "fabric.raft.applied.index",
+                "The last applied index",
+                c -> logStatus(c).appliedIndex());
+        gauge(
+                "fabric.raft.snapshot.bytes",
+                "Size of the newest snapshot on this manager's disk",
+                c -> c.fabric().log().snapshotBytes());
+        context.fabric().log().setMetricsListener(new RaftLogMetrics(registry));
+        fanOut = Timer.builder("fabric.fan.out")
+                .description("From the announcement of a change until one node was sent all of it")
+                .serviceLevelObjectives(BUCKETS)
+                .register(registry);
+        Problem.slugs().forEach(this::rejectionCounter);
+        Gauge.builder("fabric.watchers", watchers::getAsInt)
+                .description("Open watch streams")
+                .register(registry);
+        FunctionCounter.builder("fabric.connections.cut", droppedConnections, LongAdder::sum)
+                .description("Connections that were closed because they were too slow, or too many")
+                .register(registry);
+        for (String status :
+                StatusResource.countByStatus(context, context.fabric().view()).keySet()) {
+            if (!status.equals("total")) {
+                AtomicInteger count = nodeCounts.computeIfAbsent(status, key -> new AtomicInteger());
+                Gauge.builder("fabric.nodes", count, AtomicInteger::get)
+                        .tag("status", status)
+                        .description("Nodes by status")
+                        .register(registry);
+            }
+        }
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        new UptimeMetrics().bindTo(registry);
+        gcMetrics.bindTo(registry);
+    }
+
+    private void gauge(String name, String description, ToDoubleFunction<ManagerContext> value) {
+        Gauge.builder(name, context, value).description(description).register(registry);
+    }
+
+    private static long countUnfilteredNodes(ManagerContext context) {
+        return context.fabric().view().nodes().stream()
+                .flatMap(node -> context.presence().last(node.id()).stream())
+                .filter(last -> last.heartbeat().open() != null)
+                .count();
+    }
+
+    private static LogStatus logStatus(ManagerContext context) {
+        return context.fabric().log().status();
+    }
+
+    void recordJoin(@Nullable Throwable failure, long nanos) {
+        joinLatency.record(nanos, TimeUnit.NANOSECONDS);
+        (failure == null ? admittedJoins : rejectedJoins).increment();
+    }
+
+    /** @param count supplies the number of unauthenticated connections */
+    void registerUnauthenticatedGauge(IntSupplier count) {
+        Gauge.builder("fabric.connections.new", count::getAsInt)
+                .description("Connections that have shown no credential")
+                .register(registry);
+    }
+
+    /**
+     * Records a completed request, excluding watch streams.
+     *
+     * @param route the path template from the route table
+     */
+    void recordRequest(String method, String route, int status, long nanos) {
+        Timer.builder("fabric.http.requests")
+                .description("How long requests take, by route")
+                .tags("method", method, "route", route, "status", Integer.toString(status))
+                .serviceLevelObjectives(BUCKETS)
+                .register(registry)
+                .record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Counts a connection that was closed for exceeding a limit. */
+    void recordDroppedConnection() {
+        droppedConnections.increment();
+    }
+
+    /** Records how long it took to send a netmap update to one node. */
+    void recordFanOut(long nanos) {
+        fanOut.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** @param slug one of the fixed problem types */
+    void recordRejection(String slug) {
+        rejectionCounter(slug).increment();
+    }
+
+    /**
+     * Returns the counter for a problem type. All counters are registered at startup, because Prometheus sees no
+     * increase in a counter that first appears with the value 1.
+     */
+    private Counter rejectionCounter(String slug) {
+        return rejections.computeIfAbsent(
+                slug,
+                key -> Counter.builder("fabric.refusals")
+                        .description("Refused requests by reason")
+                        .tag("reason", key)
+                        .register(registry));
+    }
+
+    /** Returns the metrics in the Prometheus text format. */
+    String scrape() {
+        StatusResource.countByStatus(context, context.fabric().view()).forEach((status, count) -> {
+            AtomicInteger gauge = nodeCounts.get(status);
+            if (gauge != null) {
+                gauge.set(count);
+            }
+        });
+        return registry.scrape();
+    }
+
+    @Override
+    public void close() {
+        gcMetrics.close();
+        registry.close();
+    }
+}

@@ -1,0 +1,429 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Limits;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.RejectedException;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.RemovedNode;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Token;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.manager.FailoverPlanner;
+import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.ApiRequests.PublishKeyRequest;
+import io.wgfabric.core.wire.ApiRequests.QuarantineRequest;
+import io.wgfabric.core.wire.ApiRequests.RenameNodeRequest;
+import io.wgfabric.core.wire.ApiRequests.SetHubRequest;
+import io.wgfabric.core.wire.ApiRequests.SetRoutesRequest;
+import io.wgfabric.core.wire.ApiRequests.SetTagsRequest;
+import io.wgfabric.core.wire.ApiRequests.UpdateEndpointsRequest;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.ProblemType;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for cluster members, used by operators and by the nodes themselves. */
+final class NodeResource {
+
+    /** Burst size and rate of the updates that a node may make to its own record. */
+    static final int UPDATE_BURST = 20;
+
+    private static final double UPDATES_PER_SECOND = 1 / 30.0;
+
+    /** States in which a join token can admit nodes, now or later. */
+    private static final Set<Token.State> USABLE_TOKEN_STATES =
+            EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
+
+    private final ManagerContext context;
+    private final RouteSupport support;
+    private final NetmapBroadcaster broadcaster;
+    private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
+
+    NodeResource(ManagerContext context, RouteSupport support, NetmapBroadcaster broadcaster) {
+        this.broadcaster = broadcaster;
+        this.context = context;
+        this.support = support;
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                support.readLatest(),
+                read -> RouteSupport.page(
+                        exchange,
+                        read,
+                        listEntries(read.view(), RouteSupport.booleanParam(exchange, "all")),
+                        entry -> entry.id().text(),
+                        entry -> entry.row().get()));
+    }
+
+    /** A node in a list. Its row is built only if it is on the requested page. */
+    private record ListEntry(NodeId id, Supplier<NodeInfo> row) {}
+
+    /** Returns the members, and optionally the removed nodes, ordered by ID. */
+    private Stream<ListEntry> listEntries(FabricView view, boolean includeRemoved) {
+        Stream<ListEntry> members = view.nodes().stream().map(node -> new ListEntry(node.id(), () -> row(node, null)));
+        return includeRemoved
+                ? Stream.concat(
+                                members,
+                                view.removedNodes().stream()
+                                        .map(removed -> new ListEntry(removed.id(), () -> NodeRowMapper.of(removed))))
+                        .sorted(Comparator.comparing(ListEntry::id))
+                : members;
+    }
+
+    private NodeInfo row(Node node, @Nullable Boolean stale) {
+        return NodeRowMapper.of(node, context, stale);
+    }
+
+    void show(RestExchange exchange) {
+        String idOrName = exchange.pathParam("id");
+        support.respondToRead(
+                exchange,
+                support.readForCaller(exchange),
+                read -> findRemoved(read.view(), idOrName)
+                        .filter(removed -> RouteSupport.booleanParam(exchange, "all"))
+                        .map(NodeRowMapper::of)
+                        .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag())));
+    }
+
+    void netmap(RestExchange exchange) {
+        RouteSupport.markStale(exchange, support.isLeaderless());
+        FabricView view = context.fabric().view();
+        Optional<String> netmap = exchange.caller() instanceof Caller.Member member
+                ? context.netmaps().signed(view, member.node().id())
+                : context.netmaps().signed(view);
+        String signed =
+                netmap.orElseThrow(() -> new ProblemException(503, ProblemType.UNAVAILABLE, "there is no cluster yet"));
+        RouteSupport.sendBytes(exchange, "application/jose", signed.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    void heartbeat(RestExchange exchange) {
+        Endpoint observedEndpoint = null;
+        HeartbeatResponse.MonitoringAssignment duty = null;
+        boolean idleRequested = RouteSupport.booleanParam(exchange, "rest");
+        boolean idleGranted = false;
+        if (exchange.caller() instanceof Caller.Member member) {
+            NodeId node = member.node().id();
+            Heartbeat heartbeat = RouteSupport.parseBody(exchange, Heartbeat.class);
+            duty = new FailoverPlanner(context.fabric().view(), context.presence())
+                    .monitoringFor(member.node(), !support.isLeaderless());
+            Heartbeat.ForwardingReport carrying = heartbeat.carrying();
+            boolean reportTrusted = carrying == null
+                    || (duty != null
+                            && (member.node().isGateway() || carrying.devices().isEmpty()));
+            context.presence()
+                    .recordHeartbeat(
+                            node,
+                            member.actor().from(),
+                            reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
+            context.observedEndpoints()
+                    .cloneDetector()
+                    .onHeartbeat(
+                            node,
+                            exchange.header(Heartbeat.PROGRAM_HEADER),
+                            member.actor().from());
+            observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
+            if (member.node().isActive()) {
+                context.checkDrift(node, heartbeat, true);
+            }
+            // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
+            idleGranted =
+                    broadcaster.onHeartbeat(node, idleRequested && !FailoverPlanner.mayNeedMonitoring(member.node()));
+        }
+        RouteSupport.sendJson(
+                exchange, 200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
+    }
+
+    void publishKey(RestExchange exchange) {
+        PublishKeyRequest body = RouteSupport.parseBody(exchange, PublishKeyRequest.class);
+        update(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
+    }
+
+    void presharedKeys(RestExchange exchange) {
+        PresharedKeyRequest body = RouteSupport.parseBody(exchange, PresharedKeyRequest.class);
+        if (!(exchange.caller() instanceof Caller.Member member)) {
+            throw new IllegalStateException("only a member is one end of a pair");
+        }
+        exchange.header("Cache-Control", "no-store");
+        try {
+            RouteSupport.sendJson(
+                    exchange, 200, context.preshared().issue(member.node().id(), body));
+        } catch (CryptoException e) {
+            throw secretsUnavailable();
+        }
+    }
+
+    static ProblemException secretsUnavailable() {
+        return new ProblemException(
+                503, ProblemType.UNAVAILABLE, "this manager cannot open the cluster's secrets now; ask another one");
+    }
+
+    void updateEndpoints(RestExchange exchange) {
+        UpdateEndpointsRequest body = RouteSupport.parseBody(exchange, UpdateEndpointsRequest.class);
+        if (exchange.caller() instanceof Caller.Member member) {
+            // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
+            context.observedEndpoints()
+                    .cloneDetector()
+                    .warningFor(member.node().id())
+                    .ifPresent(cloneWarning -> {
+                        throw new ProblemException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
+                    });
+        }
+        update(
+                exchange,
+                node -> node.endpoints().equals(body.endpoints()) && Objects.equals(node.services(), body.services()),
+                node -> new InternalCommand.UpdateNode(node, body.endpoints(), body.services()));
+    }
+
+    void rotate(RestExchange exchange) {
+        update(exchange, Command.RotateNodeKey::new);
+    }
+
+    void quarantine(RestExchange exchange) {
+        QuarantineRequest body = RouteSupport.parseBody(exchange, QuarantineRequest.class);
+        String reason = body.reason();
+        if (reason == null || reason.isBlank()) {
+            throw RouteSupport.invalid("field 'reason' says why the node is quarantined");
+        }
+        Long seconds = body.seconds();
+        if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
+            throw RouteSupport.invalid(
+                    "field 'seconds' lies between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
+        }
+        Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
+        update(exchange, node -> new Command.QuarantineNode(node, reason, period));
+    }
+
+    void approve(RestExchange exchange) {
+        update(exchange, Command.ApproveNode::new);
+    }
+
+    void renew(RestExchange exchange) {
+        update(exchange, Command.RenewNode::new);
+    }
+
+    void rename(RestExchange exchange) {
+        RenameNodeRequest body = RouteSupport.parseBody(exchange, RenameNodeRequest.class);
+        update(exchange, node -> new Command.RenameNode(node, body.name()));
+    }
+
+    void setTags(RestExchange exchange) {
+        SetTagsRequest body = RouteSupport.parseBody(exchange, SetTagsRequest.class);
+        update(exchange, node -> new Command.TagNode(node, body.tags()));
+    }
+
+    void setHub(RestExchange exchange) {
+        SetHubRequest body = RouteSupport.parseBody(exchange, SetHubRequest.class);
+        update(exchange, node -> new Command.SetHub(node, body.hub()));
+    }
+
+    void advertiseRoutes(RestExchange exchange) {
+        SetRoutesRequest body = RouteSupport.parseBody(exchange, SetRoutesRequest.class);
+        update(
+                exchange,
+                node -> node.routing().offered().equals(body.networks()),
+                node -> new InternalCommand.OfferRoutes(node, body.networks()));
+    }
+
+    void approveRoutes(RestExchange exchange) {
+        SetRoutesRequest body = RouteSupport.parseBody(exchange, SetRoutesRequest.class);
+        boolean sameSite = RouteSupport.booleanParam(exchange, "same-site");
+        update(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
+    }
+
+    void release(RestExchange exchange) {
+        update(exchange, Command.ReleaseNode::new);
+    }
+
+    /**
+     * Removes a node and, unless {@code keep-token} is set, revokes its join token. Otherwise a lost or compromised
+     * node could simply rejoin.
+     */
+    void remove(RestExchange exchange) {
+        Caller caller = exchange.caller();
+        RequestId requestId = RouteSupport.requestId(exchange);
+        String idOrName = exchange.pathParam("id");
+        String reason = exchange.queryParam("reason");
+        boolean keepToken = RouteSupport.booleanParam(exchange, "keep-token");
+        support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
+            requireQuorumWithout(node);
+            boolean isSelf =
+                    caller instanceof Caller.Member member && member.node().id().equals(node);
+            Command remove = new Command.RemoveNode(
+                    node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
+            CompletionStage<Void> revocation = isSelf || keepToken
+                    ? CompletableFuture.completedFuture(null)
+                    : support.readLatest().thenCompose(read -> revokeTokenOf(read.view(), node, caller.actor()));
+            return revocation
+                    .thenCompose(ignored -> context.fabric().submit(caller.actor(), requestId, remove))
+                    .thenApply(Outcome::orThrow);
+        }));
+    }
+
+    /** Revokes a node's join token if it is still usable. */
+    private CompletionStage<Void> revokeTokenOf(FabricView view, NodeId node, Actor actor) {
+        Optional<TokenId> usableToken = view.node(node)
+                .map(Node::token)
+                .flatMap(view::token)
+                .filter(token -> USABLE_TOKEN_STATES.contains(
+                        token.stateAt(context.fabric().time())))
+                .map(Token::id);
+        return usableToken.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : context.fabric()
+                        .submit(
+                                actor,
+                                new RequestId("remove:" + node + ":" + usableToken.get()),
+                                new Command.RevokeToken(usableToken.get(), false))
+                        .thenAccept(Outcome::orThrow);
+    }
+
+    /**
+     * Checks that the remaining managers have a quorum without this node. Otherwise they could commit nothing after the
+     * removal, not even a new manager. A retry after the node is gone is left to the command.
+     */
+    private void requireQuorumWithout(NodeId node) {
+        LogStatus log = context.fabric().log().status();
+        String member = node.equals(context.self()) ? log.self() : node.text();
+        if (log.voters().size() < 2
+                || !log.voters().contains(member)
+                || context.fabric().view().node(node).isEmpty()) {
+            return;
+        }
+        int remaining = log.voters().size() - 1;
+        long connected = log.voters().stream()
+                .filter(voter -> !voter.equals(member) && log.connected().contains(voter))
+                .count();
+        int quorum = remaining / 2 + 1;
+        if (connected < quorum) {
+            throw new ProblemException(
+                    409,
+                    ProblemType.QUORUM_AT_RISK,
+                    "without this manager " + connected + " of " + remaining
+                            + " managers with a vote are connected and " + quorum
+                            + " must be; bring the others back, or remove those that stay away first");
+        }
+    }
+
+    /**
+     * Limits a node's updates, because each one is sent to all other nodes.
+     *
+     * @throws ProblemException if the node exceeds the limit
+     */
+    private void rateLimitUpdate(Node node) {
+        if (!updateLimiter.tryAcquire(node.id().text())) {
+            throw new ProblemException(
+                    429,
+                    ProblemType.RATE_LIMITED,
+                    "node " + node.name()
+                            + " changes too often; if its disk was copied, two machines say that they are it:"
+                            + " join one of them anew");
+        }
+    }
+
+    /**
+     * Updates a node's self-reported data. No-op updates are skipped, because they would add an audit entry and be sent
+     * to all other nodes.
+     *
+     * @param isUnchanged tests whether the state already contains the update
+     */
+    private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
+        String idOrName = exchange.pathParam("id");
+        Submission submission = new Submission(exchange.caller(), RouteSupport.requestId(exchange), command);
+        respondWithNode(exchange, support.readLatest().thenCompose(read -> {
+            Node current = find(read.view(), idOrName);
+            if (!read.stale() && isUnchanged.test(current)) {
+                return CompletableFuture.completedFuture(current.id());
+            }
+            rateLimitUpdate(current);
+            return submit(submission, current.id());
+        }));
+    }
+
+    private void update(RestExchange exchange, Function<NodeId, Command> command) {
+        Submission submission = new Submission(exchange.caller(), RouteSupport.requestId(exchange), command);
+        respondWithNode(exchange, resolveId(exchange.pathParam("id")).thenCompose(node -> submit(submission, node)));
+    }
+
+    private record Submission(Caller caller, RequestId requestId, Function<NodeId, Command> command) {}
+
+    private CompletionStage<NodeId> submit(Submission submission, NodeId node) {
+        return context.fabric()
+                .submit(
+                        submission.caller().actor(),
+                        submission.requestId(),
+                        submission.command().apply(node))
+                .thenApply(outcome -> {
+                    outcome.orThrow();
+                    return node;
+                });
+    }
+
+    private void respondWithNode(RestExchange exchange, CompletionStage<NodeId> changed) {
+        support.respondAsync(
+                exchange, changed, 200, node -> row(find(context.fabric().view(), node.text()), null));
+    }
+
+    /**
+     * Resolves a node ID or name to an ID. A name is looked up in the latest state. An ID is returned unchecked and
+     * validated by the command, so that a retried removal gets the original response.
+     */
+    private CompletionStage<NodeId> resolveId(String idOrName) {
+        return NodeId.isValid(idOrName)
+                ? CompletableFuture.completedFuture(new NodeId(idOrName))
+                : support.readLatest()
+                        .thenApply(read -> find(read.view(), idOrName).id());
+    }
+
+    static Node find(FabricView view, String idOrName) {
+        Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
+        return node.orElseThrow(() -> new RejectedException(
+                new Rejection(Rejection.Reason.NODE_UNKNOWN, "no node has this id or name; see 'fabric node list'")));
+    }
+
+    /** Returns the most recently removed node with this ID or name, unless a current member has it. */
+    private static Optional<RemovedNode> findRemoved(FabricView view, String idOrName) {
+        if (NodeId.isValid(idOrName)) {
+            return view.removedNode(new NodeId(idOrName));
+        }
+        return findByName(view, idOrName).isPresent()
+                ? Optional.empty()
+                : view.removedNodes().stream()
+                        .filter(removed -> removed.node().name().text().equals(idOrName))
+                        .reduce((older, newer) -> newer);
+    }
+
+    private static Optional<Node> findByName(FabricView view, String idOrName) {
+        try {
+            return view.node(new NodeName(idOrName));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

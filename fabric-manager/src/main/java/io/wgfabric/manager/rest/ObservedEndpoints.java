@@ -1,0 +1,32 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.NodeId;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Provides the node endpoints that this manager's own WireGuard interface observes. Empty until the manager's agent
+ * starts, which needs the REST API first, and always empty on a manager without a tunnel. Thread-safe.
+ */
+public final class ObservedEndpoints {
+    private final CloneDetector cloneDetector = new CloneDetector();
+    private volatile Function<NodeId, Optional<Endpoint>> source = node -> Optional.empty();
+
+    /**
+     * Sets the source of endpoints.
+     *
+     * @param lookup looks up a node's endpoint; called for every heartbeat and must not block
+     */
+    public void setSource(Function<NodeId, Optional<Endpoint>> lookup) {
+        source = lookup;
+    }
+
+    CloneDetector cloneDetector() {
+        return cloneDetector;
+    }
+
+    Optional<Endpoint> endpointOf(NodeId node) {
+        return source.apply(node);
+    }
+}

@@ -1,0 +1,342 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.core.wire.ApiResponses.HealthResponse;
+import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
+import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.ClusterTimeInfo;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.core.wire.StatusResponse.ManagerRef;
+import io.wgfabric.core.wire.StatusResponse.RaftInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for cluster status, health checks and the audit log. */
+final class StatusResource {
+    private static final int DEFAULT_AUDIT_LIMIT = 100;
+    private static final int MAX_AUDIT_LIMIT = 1_000;
+
+    /** The digest of one state version. Computing it costs as much as a snapshot, so the latest one is cached. */
+    private record StateDigest(StateVersion version, String hex) {
+        static StateDigest of(FabricView view) {
+            return new StateDigest(view.stateVersion(), view.digest().hex());
+        }
+    }
+
+    private final ManagerContext context;
+    private final RouteSupport support;
+    private final AtomicBoolean digesting = new AtomicBoolean();
+    private volatile @Nullable StateDigest latestDigest;
+
+    StatusResource(ManagerContext context, RouteSupport support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void status(RestExchange exchange) {
+        boolean exact = RouteSupport.booleanParam(exchange, "exact")
+                && exchange.caller() instanceof Caller.ApiUser user
+                && user.access() == Operator.AccessLevel.ADMIN;
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
+    }
+
+    private LogStatus logStatus() {
+        return context.fabric().log().status();
+    }
+
+    private StatusResponse toResponse(RouteSupport.ReadResult read, boolean exact) {
+        FabricView view = read.view();
+        StateDigest digest = exact ? StateDigest.of(view) : digest(view);
+        LogStatus log = logStatus();
+        Cluster cluster = view.cluster()
+                .orElseThrow(() -> new ProblemException(503, ProblemType.UNAVAILABLE, "there is no cluster yet"));
+        return new StatusResponse(
+                cluster.id(),
+                view.node(context.self())
+                        .map(StatusResource::ref)
+                        .orElseThrow(() -> new ProblemException(
+                                503, ProblemType.UNAVAILABLE, "this manager is no member of the cluster any more")),
+                leader(view, log).map(StatusResource::ref).orElse(null),
+                cluster.level(),
+                cluster.epoch(),
+                view.sealingKeyState().generation(),
+                view.revision(),
+                digest == null ? null : digest.hex(),
+                digest == null || digest.version().equals(view.stateVersion())
+                        ? null
+                        : digest.version().revision(),
+                read.staleFlag(),
+                view.nodes().stream()
+                        .filter(Node::isManager)
+                        .map(node -> row(node, log))
+                        .toList(),
+                log.voters().stream().map(id -> nodeId(id, log)).toList(),
+                countByStatus(view),
+                view.tokens().size(),
+                cluster.pools(),
+                new RaftInfo(
+                        log.role().name().toLowerCase(Locale.ROOT), log.term(), log.commitIndex(), log.appliedIndex()),
+                time(view, context.fabric().clock()),
+                BuildVersion.text());
+    }
+
+    private static ManagerRef ref(Node node) {
+        return new ManagerRef(node.id(), node.name());
+    }
+
+    /** Returns the node ID of a Raft member. An in-process log uses a different name for its only member. */
+    private String nodeId(String member, LogStatus log) {
+        return member.equals(log.self()) ? context.self().text() : member;
+    }
+
+    private Optional<Node> leader(FabricView view, LogStatus log) {
+        return Optional.ofNullable(log.leader())
+                .map(member -> nodeId(member, log))
+                .filter(NodeId::isValid)
+                .flatMap(id -> view.node(new NodeId(id)));
+    }
+
+    private ManagerInfo row(Node node, LogStatus log) {
+        return new ManagerInfo(
+                node.id(),
+                node.name(),
+                role(node, log),
+                node.services() == null ? "" : node.services().api(),
+                NodeRowMapper.status(node, context.presence()),
+                node.services() == null
+                        ? FeatureLevels.INITIAL
+                        : node.services().maxFeatureLevel());
+    }
+
+    private String role(Node node, LogStatus log) {
+        String member =
+                node.id().equals(context.self()) ? log.self() : node.id().text();
+        if (!node.isActive()) {
+            return NodeRowMapper.QUARANTINED;
+        }
+        if (!log.connected().contains(member)) {
+            return "unreachable";
+        }
+        if (!log.voters().contains(member)) {
+            return "learner";
+        }
+        return member.equals(log.leader()) ? "leader" : "follower";
+    }
+
+    private SortedMap<String, Integer> countByStatus(FabricView view) {
+        return countByStatus(context, view);
+    }
+
+    /** Returns the number of nodes in each status. */
+    static SortedMap<String, Integer> countByStatus(ManagerContext context, FabricView view) {
+        TreeMap<String, Integer> counts = new TreeMap<>(Map.of(
+                "online", 0, "suspect", 0, "offline", 0, NodeRowMapper.PENDING, 0, NodeRowMapper.QUARANTINED, 0));
+        for (Node node : view.nodes()) {
+            // Skip active devices: a phone that is switched off must not trigger an alert.
+            if (!node.isDevice() || !node.isActive()) {
+                counts.merge(NodeRowMapper.status(node, context.presence()), 1, Integer::sum);
+            }
+        }
+        counts.put("total", counts.values().stream().mapToInt(count -> count).sum());
+        return counts;
+    }
+
+    /**
+     * Returns the latest digest. For a large state it is computed in the background, because many callers may request
+     * the status.
+     */
+    private @Nullable StateDigest digest(FabricView view) {
+        StateDigest cached = latestDigest;
+        FabricView comparable = context.fabric().digestView().orElse(null);
+        if (comparable == null || (cached != null && cached.version().equals(comparable.stateVersion()))) {
+            return cached;
+        }
+        if (!comparable.stateVersion().isBefore(view.stateVersion())) {
+            cached = StateDigest.of(comparable);
+            latestDigest = cached;
+        } else if (!digesting.getAndSet(true)) {
+            var unused = CompletableFuture.runAsync(() -> latestDigest = StateDigest.of(comparable))
+                    .whenComplete((ignored, failure) -> digesting.set(false));
+        }
+        return cached;
+    }
+
+    /** Handles {@code POST /v1/sealing-key/rotate}. */
+    void rotateSealingKey(RestExchange exchange) {
+        support.respondAsync(
+                exchange,
+                context.sealing().rotate(exchange.caller().actor(), RouteSupport.requestId(exchange)),
+                200,
+                sealing -> new SealingKeyRotationResponse(
+                        sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
+    }
+
+    /** Returns the comma-separated {@code HOST:PORT} API addresses of all active managers. */
+    String managerApis() {
+        return context.fabric().view().managers().stream()
+                .filter(Node::isActive)
+                .flatMap(node -> Stream.ofNullable(node.services()))
+                .map(ManagerServices::api)
+                .collect(Collectors.joining(","));
+    }
+
+    /** Handles {@code POST /v1/time}. */
+    void setTime(RestExchange exchange) {
+        RequestId request = RouteSupport.requestId(exchange);
+        if (context.fabric().clock().clusterTime().isEmpty()) {
+            throw new ProblemException(
+                    503,
+                    ProblemType.UNAVAILABLE,
+                    "this manager has not heard what the clocks of a majority say; ask again in a moment");
+        }
+        support.respondAsync(
+                exchange,
+                context.fabric().submit(exchange.caller().actor(), request, new Command.SetTime()),
+                200,
+                outcome -> outcome.orThrow().events().stream()
+                        .filter(Event.TimeSet.class::isInstance)
+                        .map(Event.TimeSet.class::cast)
+                        .findFirst()
+                        .map(this::toTimeResponse)
+                        .orElseThrow());
+    }
+
+    private SetTimeResponse toTimeResponse(Event.TimeSet event) {
+        FabricView view = context.fabric().view();
+        return new SetTimeResponse(
+                event.before(),
+                event.now(),
+                event.letIn().stream()
+                        .flatMap(id -> view.node(id).map(Node::name).stream())
+                        .toList());
+    }
+
+    void audit(RestExchange exchange) {
+        int limit = RouteSupport.numberParam(exchange, "limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        long after = RouteSupport.numberParam(exchange, "after", -1L, 0, Long.MAX_VALUE);
+        boolean nodes = RouteSupport.booleanParam(exchange, "nodes");
+        support.respondToRead(
+                exchange,
+                support.readLatest(),
+                read -> audit(
+                        read, nodes ? read.view().routineAudit() : read.view().audit(), after, limit));
+    }
+
+    /**
+     * Returns the audit entries after the given number, or the latest entries. If the log has been truncated, the
+     * oldest retained entry supplies only its hash, so that every returned entry can be verified.
+     */
+    private static AuditPage audit(RouteSupport.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+        boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
+        List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
+        long first = visible.isEmpty() ? 1 : visible.get(0).number();
+        long startIndex = after >= 0 ? after - first + 1 : (long) visible.size() - limit;
+        int from = (int) Math.max(0, Math.min(visible.size(), startIndex));
+        List<AuditEntry> items = visible.subList(from, Math.min(visible.size(), from + limit));
+        int previous = from - 1 + (complete ? 0 : 1);
+        Bytes previousHash =
+                previous < 0 ? AuditChain.INITIAL_HASH : entries.get(previous).hash();
+        long next = items.isEmpty()
+                ? Math.max(after, 0)
+                : items.get(items.size() - 1).number();
+        return new AuditPage(items, next, first, previousHash, read.view().revision(), read.staleFlag());
+    }
+
+    /** Handles the liveness check: the process is up and its replica has not halted. */
+    void liveness(RestExchange exchange) {
+        boolean ok = context.fabric().haltCause() == null && logStatus().role() != LogStatus.Role.HALTED;
+        respondToProbe(exchange, ok, "this replica has stopped; the log of this manager says why");
+    }
+
+    /** Handles the readiness check: the state is loaded and a leader is known. */
+    void readiness(RestExchange exchange) {
+        boolean ok = context.fabric().haltCause() == null
+                && logStatus().leader() != null
+                && context.fabric().view().node(context.self()).isPresent();
+        respondToProbe(exchange, ok, "no leader is known, or the state is not restored yet");
+    }
+
+    private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
+        if (!ok) {
+            throw new ProblemException(503, ProblemType.UNAVAILABLE, errorMessage);
+        }
+        RouteSupport.sendJson(exchange, 200, new HealthResponse("ok"));
+    }
+
+    private static ClusterTimeInfo time(FabricView view, ClusterClock clock) {
+        Instant clusterTime = clock.clusterTime().orElse(null);
+        Duration offset = clock.skew().orElse(null);
+        return new ClusterTimeInfo(
+                view.time(),
+                clusterTime,
+                offset == null ? null : offset.toMillis(),
+                clockWarning(view, clusterTime, offset));
+    }
+
+    static double toSeconds(Duration duration) {
+        return duration.toMillis() / 1000.0;
+    }
+
+    /**
+     * Returns how far the time in the state is ahead of the managers' clocks, or zero if it is not ahead or the cluster
+     * time is unknown.
+     */
+    static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
+        return clusterTime == null || !view.time().isAfter(clusterTime)
+                ? Duration.ZERO
+                : Duration.between(clusterTime, view.time());
+    }
+
+    private static @Nullable String clockWarning(
+            FabricView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
+        if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
+            return "the clock of this manager is " + formatDuration(offset.abs())
+                    + (offset.isNegative() ? " behind" : " ahead of")
+                    + " the others'; set it by NTP";
+        }
+        Duration skew = stateTimeSkew(view, clusterTime);
+        return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
+                ? null
+                : "the cluster's time is " + formatDuration(skew)
+                        + " ahead of its managers' clocks, so nothing expires; if they are right: fabric time set";
+    }
+
+    private static String formatDuration(Duration duration) {
+        long seconds = duration.toSeconds();
+        return seconds < 600
+                ? seconds + " s"
+                : seconds < 36_000
+                        ? seconds / 60 + " min"
+                        : seconds < 864_000 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
+    }
+}

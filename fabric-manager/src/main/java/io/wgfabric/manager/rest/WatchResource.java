@@ -1,0 +1,83 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.StateVersion;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.http.RestResponse;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Objects;
+
+/** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
+final class WatchResource {
+    /** Length of a signer's thumbprint: SHA-256 in Base64url. */
+    private static final int MAX_SIGNER_LENGTH = 43;
+
+    private final NetmapBroadcaster broadcaster;
+    private final ManagerMetrics metrics;
+
+    WatchResource(NetmapBroadcaster broadcaster, ManagerMetrics metrics) {
+        this.broadcaster = broadcaster;
+        this.metrics = metrics;
+    }
+
+    void watch(RestExchange exchange) {
+        NetmapUpdate.WatchPosition position = parsePosition(exchange);
+        String unavailableReason = broadcaster.unavailableReason();
+        if (unavailableReason != null) {
+            throw new ProblemException(503, ProblemType.UNAVAILABLE, unavailableReason);
+        }
+        if (!(exchange.caller() instanceof Caller.Member member)
+                || !broadcaster.hasRoom(member.node().id())) {
+            throw new ProblemException(503, ProblemType.OVERLOADED, "this manager serves no more streams; ask another");
+        }
+        exchange.header("Content-Type", "application/x-ndjson").header("Cache-Control", "no-store");
+        if (exchange.request().method().equals(ApiRoute.GET)) {
+            X509Certificate certificate =
+                    Objects.requireNonNull(exchange.request().certificates())[0];
+            int caGeneration = broadcaster.caGenerationOf(certificate);
+            exchange.request().connection().disableTimeout();
+            exchange.stream(output -> serve(
+                    member.node().id(), position, certificate.getNotAfter().toInstant(), caGeneration, output));
+        }
+    }
+
+    private void serve(
+            NodeId node,
+            NetmapUpdate.WatchPosition position,
+            Instant expires,
+            int caGeneration,
+            RestResponse.StreamOutput output) {
+        WatchStream stream = new WatchStream(
+                node,
+                position,
+                expires,
+                caGeneration,
+                output,
+                broadcaster.writers(),
+                metrics::recordFanOut,
+                broadcaster::remove);
+        output.onDisconnect(stream::end);
+        broadcaster.add(stream);
+    }
+
+    /** Parses the position from which the node wants to resume, or returns {@code NONE} if it sent none. */
+    private static NetmapUpdate.WatchPosition parsePosition(RestExchange exchange) {
+        String epoch = exchange.queryParam("epoch");
+        String revision = exchange.queryParam("revision");
+        String signer = exchange.queryParam("signer");
+        if (epoch == null && revision == null && signer == null) {
+            return NetmapUpdate.WatchPosition.NONE;
+        }
+        try {
+            if (epoch != null && revision != null && (signer == null || signer.length() <= MAX_SIGNER_LENGTH)) {
+                StateVersion version = new StateVersion(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
+                return new NetmapUpdate.WatchPosition(version, signer);
+            }
+        } catch (IllegalArgumentException e) {
+            throw RouteSupport.invalid("?epoch= and ?revision= are numbers, not negative");
+        }
+        throw RouteSupport.invalid("?epoch= and ?revision= belong together, and ?signer= to them: a thumbprint");
+    }
+}

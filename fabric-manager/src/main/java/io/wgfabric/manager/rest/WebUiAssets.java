@@ -1,0 +1,105 @@
+package io.wgfabric.manager.rest;
+
+import static io.wgfabric.manager.rest.ApiRoute.GET;
+
+import io.wgfabric.api.Bytes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Serves the web UI's static files from this JAR. Each file has its own route, so request data is never used as a file
+ * name.
+ */
+final class WebUiAssets {
+    static final String PATH = "/ui/";
+
+    /** Allows only these files and requests to this manager, and no inline scripts or styles. */
+    static final String CONTENT_SECURITY_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+                    + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    /** The names of all files in the {@code ui} resource directory. */
+    static final List<String> FILE_NAMES = List.of(
+            "index.html",
+            "style.css",
+            "icon.svg",
+            "app.js",
+            "api.js",
+            "dom.js",
+            "dialog.js",
+            "signin.js",
+            "overview.js",
+            "nodes.js",
+            "devices.js",
+            "mesh.js",
+            "pairs.js",
+            "ring.js",
+            "matrix.js",
+            "tokens.js",
+            "addresses.js",
+            "access.js",
+            "trouble.js",
+            "routes.js",
+            "names.js",
+            "operators.js",
+            "settings.js",
+            "audit.js",
+            "metrics.js");
+
+    private WebUiAssets() {}
+
+    static List<ApiRoute> routes() {
+        return FILE_NAMES.stream().map(WebUiAssets::route).toList();
+    }
+
+    private static ApiRoute route(String name) {
+        byte[] content = read(name);
+        String etag = "\"" + Bytes.sha256(content).hex() + "\"";
+        String type = mediaType(name);
+        String path = name.equals("index.html") ? PATH : PATH + name;
+        return ApiRoute.of(
+                        GET,
+                        path,
+                        EnumSet.of(AccessRequirement.ANYONE),
+                        exchange -> serve(exchange, type, etag, content))
+                .withSummary("A file of the web page.")
+                .produces(type.replaceFirst(";.*", ""));
+    }
+
+    private static void serve(RestExchange exchange, String type, String etag, byte[] content) {
+        exchange.header("Content-Security-Policy", CONTENT_SECURITY_POLICY);
+        exchange.header("Referrer-Policy", "no-referrer");
+        exchange.header("Cross-Origin-Opener-Policy", "same-origin");
+        exchange.header("Cross-Origin-Resource-Policy", "same-origin");
+        // Always revalidate, so that files of different versions are not mixed after an upgrade.
+        exchange.header("Cache-Control", "no-cache");
+        exchange.header("ETag", etag);
+        if (etag.equals(exchange.header("If-None-Match"))) {
+            exchange.status(304);
+        } else {
+            RouteSupport.sendBytes(exchange, type, content);
+        }
+    }
+
+    private static String mediaType(String name) {
+        return switch (name.substring(name.lastIndexOf('.') + 1)) {
+            case "html" -> "text/html; charset=utf-8";
+            case "css" -> "text/css; charset=utf-8";
+            case "svg" -> "image/svg+xml";
+            default -> "text/javascript; charset=utf-8";
+        };
+    }
+
+    private static byte[] read(String name) {
+        try (InputStream in = Objects.requireNonNull(
+                WebUiAssets.class.getResourceAsStream("/io/wgfabric/manager/ui/" + name), name)) {
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

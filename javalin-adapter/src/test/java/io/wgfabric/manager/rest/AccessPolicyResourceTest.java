@@ -1,0 +1,58 @@
+package io.wgfabric.manager.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AccessPolicy;
+import io.wgfabric.api.AccessRule;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Selector;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.Heartbeat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AccessPolicyResourceTest {
+    @Test
+    void reportsNodeThatDoesNotEnforcePolicy() throws Exception {
+        try (TestManager manager = TestManager.start()) {
+            TestManager.JoinedNode node = manager.join("web-1");
+            manager.context
+                    .presence()
+                    .recordHeartbeat(
+                            node.id(),
+                            "192.0.2.1",
+                            new Heartbeat(
+                                    1,
+                                    Revision.ZERO,
+                                    Revision.ZERO,
+                                    "1",
+                                    "test",
+                                    0,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    "nft is missing",
+                                    null));
+            TestRestClient admin = manager.operatorClient();
+            assertEquals("[]", unfiltered(admin), "there is no policy");
+            manager.submit(new Command.SetPolicy(new AccessPolicy(
+                    null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)), null)));
+            assertTrue(unfiltered(admin).contains("nft is missing"), unfiltered(admin));
+            assertTrue(ManagerMetricsTest.scrape(manager).contains("fabric_nodes_open 1.0"));
+            TestResponse explanation = admin.send("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22");
+            assertTrue(explanation.body().contains("lets in everything: nft is missing"), explanation.body());
+        }
+    }
+
+    private static String unfiltered(TestRestClient admin) throws Exception {
+        return Json.mapper()
+                .readTree(admin.send("GET", "/v1/policy").body())
+                .path("unfiltered")
+                .toString();
+    }
+}

@@ -1,0 +1,146 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLog;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Wraps a real log so that tests can fake its status, a quorum loss or a halt. */
+public final class FaultInjectingLog implements ReplicatedLog {
+    private final ReplicatedLog delegate;
+    private volatile UnaryOperator<LogStatus> statusOverride = UnaryOperator.identity();
+    private volatile @Nullable Replica replica;
+    private volatile @Nullable LogException failure;
+    private final AtomicInteger rejectionCount = new AtomicInteger();
+
+    public FaultInjectingLog(ReplicatedLog delegate) {
+        this.delegate = delegate;
+    }
+
+    /** Applies the function to the log's status from now on. */
+    void overrideStatus(UnaryOperator<LogStatus> override) {
+        statusOverride = override;
+    }
+
+    /** Makes the log report no leader from now on. */
+    public void loseLeader() {
+        overrideStatus(FaultInjectingLog::withoutLeader);
+    }
+
+    /** Freezes the log's status with no leader, so that it also misses voter changes. */
+    public void fallBehind() {
+        LogStatus last = withoutLeader(delegate.status());
+        overrideStatus(actual -> last);
+    }
+
+    private static LogStatus withoutLeader(LogStatus actual) {
+        return new LogStatus(
+                actual.self(),
+                LogStatus.Role.FOLLOWER,
+                null,
+                actual.term(),
+                actual.commitIndex(),
+                actual.appliedIndex(),
+                actual.voters(),
+                actual.connected());
+    }
+
+    /** Makes the log fail requests as if it had been without a leader for a long time. */
+    public void loseQuorum(String message) {
+        loseLeader();
+        failure = LogException.noQuorum(message);
+    }
+
+    /** Ends the simulated loss of the leader or quorum. */
+    public void restoreQuorum() {
+        statusOverride = UnaryOperator.identity();
+        failure = null;
+    }
+
+    /** Returns how many requests were rejected for lack of a quorum. */
+    public int rejectionCount() {
+        return rejectionCount.get();
+    }
+
+    private <T> @Nullable CompletionStage<T> injectedFailure() {
+        LogException current = failure;
+        if (current != null) {
+            rejectionCount.incrementAndGet();
+        }
+        return current == null ? null : CompletableFuture.failedFuture(current);
+    }
+
+    /** Notifies the replica that the log has halted. */
+    public void halt(Throwable cause) {
+        Replica current = replica;
+        if (current == null) {
+            throw new IllegalStateException("this log was not started");
+        }
+        current.onHalt(cause);
+    }
+
+    @Override
+    public void start(Replica newReplica) {
+        replica = newReplica;
+        delegate.start(newReplica);
+    }
+
+    @Override
+    public CompletionStage<byte[]> append(byte[] command, Duration timeout) {
+        CompletionStage<byte[]> failed = injectedFailure();
+        return failed == null ? delegate.append(command, timeout) : failed;
+    }
+
+    @Override
+    public CompletionStage<Void> barrier(Duration timeout) {
+        CompletionStage<Void> failed = injectedFailure();
+        return failed == null ? delegate.barrier(timeout) : failed;
+    }
+
+    @Override
+    public LogStatus status() {
+        return statusOverride.apply(delegate.status());
+    }
+
+    @Override
+    public void onStatusChange(Runnable listener) {
+        delegate.onStatusChange(listener);
+    }
+
+    @Override
+    public CompletionStage<Void> addVoter(String memberId, Duration timeout) {
+        return delegate.addVoter(memberId, timeout);
+    }
+
+    @Override
+    public CompletionStage<Void> removeVoter(String memberId, Duration timeout) {
+        return delegate.removeVoter(memberId, timeout);
+    }
+
+    @Override
+    public void broadcast(byte[] datagram) {
+        delegate.broadcast(datagram);
+    }
+
+    @Override
+    public void onBroadcast(BiConsumer<String, byte[]> listener) {
+        delegate.onBroadcast(listener);
+    }
+
+    @Override
+    public CompletionStage<Void> snapshot() {
+        return delegate.snapshot();
+    }
+
+    @Override
+    public void close() {
+        delegate.close();
+    }
+}

@@ -1,0 +1,151 @@
+package io.wgfabric.manager.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.crypto.TlsContexts;
+import java.io.IOException;
+import java.net.http.HttpClient.Version;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+class HttpTransportTest {
+    @SuppressWarnings("NullAway.Init")
+    private static TestManager manager;
+
+    @BeforeAll
+    static void start() {
+        manager = TestManager.start();
+    }
+
+    @AfterAll
+    static void stop() {
+        manager.close();
+    }
+
+    @Test
+    void negotiatesHttp2() throws Exception {
+        assertEquals(
+                Version.HTTP_2,
+                manager.anonymousClient().send("GET", "/healthz").version());
+    }
+
+    @Test
+    void supportsHttp11() throws Exception {
+        TestResponse response = manager.anonymousClient().getWithVersion(Version.HTTP_1_1, "/healthz");
+
+        assertEquals(Version.HTTP_1_1, response.version());
+        assertEquals(200, response.status());
+    }
+
+    @Test
+    void supportsTls13() throws Exception {
+        try (SSLSocket socket = socket("TLSv1.3")) {
+            socket.startHandshake();
+
+            assertEquals("TLSv1.3", socket.getSession().getProtocol());
+        }
+    }
+
+    @Test
+    void rejectsTls12() throws Exception {
+        try (SSLSocket socket = socket("TLSv1.2")) {
+            assertThrows(SSLHandshakeException.class, socket::startHandshake);
+        }
+    }
+
+    private static SSLSocket socket(String protocol) throws Exception {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, new TrustManager[] {manager.trust()}, null);
+        SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", manager.port());
+        socket.setEnabledProtocols(new String[] {protocol});
+        return socket;
+    }
+
+    @Test
+    void foreignCertificateIsUnauthenticated() throws Exception {
+        try (TestManager other = TestManager.start()) {
+            TestManager.JoinedNode foreignNode = other.join("stranger");
+            SSLContext foreignTls = other.tlsWithTrust(foreignNode, manager.trust());
+            TestResponse response = new TestRestClient(manager.port(), foreignTls, null).send("GET", "/v1/netmap");
+
+            assertEquals(401, response.status());
+            assertEquals("unauthenticated", response.slug());
+        }
+    }
+
+    @Test
+    void errorsUseProblemDetailsFormat() throws Exception {
+        TestResponse response = manager.anonymousClient().send("GET", "/v1/nothing");
+
+        assertEquals(404, response.status());
+        assertEquals("application/problem+json", response.type());
+        assertEquals("not-found", response.slug());
+        assertEquals(404, response.json().path("status").asInt());
+        assertFalse(response.json().path("detail").asString().isEmpty());
+    }
+
+    @Test
+    void rejectsUnsupportedMethod() throws Exception {
+        assertEquals(
+                "method-not-allowed",
+                manager.operatorClient().send("PUT", "/v1/tokens").slug());
+    }
+
+    @Test
+    void rejectsOversizedBody() throws Exception {
+        String large = "\"" + "x".repeat(RestService.MAX_BODY_BYTES) + "\"";
+
+        assertEquals(
+                "too-large",
+                manager.anonymousClient().send("POST", "/v1/join", large).slug());
+    }
+
+    @Test
+    void healthAndReadinessNeedNoCredential() throws Exception {
+        assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
+        assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());
+    }
+
+    @Test
+    void exportsClusterMetrics() throws Exception {
+        manager.anonymousClient().send("POST", "/v1/join", "{}");
+        manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"));
+        String metrics = manager.operatorClient().send("GET", "/metrics").body();
+
+        for (String name : new String[] {
+            "fabric_revision",
+            "fabric_nodes{status=\"online\"}",
+            "fabric_tokens",
+            "fabric_raft_term",
+            "fabric_raft_leader",
+            "fabric_raft_commit_index",
+            "fabric_joins_total{outcome=\"admitted\"}",
+            "fabric_join_seconds_bucket",
+            "fabric_refusals_total{reason=\"invalid\"}",
+            "fabric_replication_refusals_total",
+            "fabric_refusals_waiting",
+            "fabric_watchers",
+            "jvm_memory_used_bytes"
+        }) {
+            assertTrue(metrics.contains(name), name + " is missing");
+        }
+    }
+
+    @Test
+    void clientRejectsServerWithUnknownCa() throws IOException {
+        try (TestManager other = TestManager.start()) {
+            TestRestClient client = new TestRestClient(manager.port(), TlsContexts.context(other.trust()), null);
+
+            assertThrows(SSLHandshakeException.class, () -> client.send("GET", "/healthz"));
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.wgfabric.manager.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Checks that managers export every metric that the alerts and dashboard use, and that runbook links resolve. */
+class ManagerMetricsTest {
+    static final Path DEPLOY = Path.of("..", "deploy");
+    private static final Pattern METRIC_NAME = Pattern.compile("\\b(?:fabric|jvm|process)_[a-z_]+\\b");
+    private static final Pattern RUNBOOK_LINK = Pattern.compile("runbook: 'docs/RUNBOOK\\.md#([a-z-]+)'");
+
+    /** Scrapes the metrics after a successful and a failed request, so that the per-request series exist. */
+    static String scrape(TestManager manager) throws Exception {
+        TestRestClient operator = manager.operatorClient();
+        assertEquals(200, operator.send("GET", "/v1/status").status());
+        assertEquals(404, operator.send("GET", "/v1/nodes/nobody").status());
+        TestResponse response = operator.send("GET", "/metrics");
+        assertEquals(200, response.status());
+        return response.body();
+    }
+
+    private static Set<String> metricNames(String text) {
+        return METRIC_NAME
+                .matcher(text)
+                .results()
+                .map(match -> match.group())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Test
+    void alertsAndDashboardUseOnlyExportedMetrics() throws Exception {
+        try (TestManager manager = TestManager.start()) {
+            Set<String> exported = metricNames(scrape(manager));
+            Set<String> alerts = metricNames(Files.readString(DEPLOY.resolve("prometheus/alerts.yaml")));
+            assertTrue(alerts.size() > 10, alerts.toString());
+            assertTrue(exported.containsAll(alerts), () -> "not told: " + difference(alerts, exported));
+            Set<String> dashboardMetrics = new TreeSet<>();
+            JsonNode dashboard = Json.mapper().readTree(Files.readAllBytes(DEPLOY.resolve("grafana/fabric.json")));
+            for (JsonNode panel : dashboard.path("panels")) {
+                for (JsonNode target : panel.path("targets")) {
+                    dashboardMetrics.addAll(metricNames(target.path("expr").asString("")));
+                }
+            }
+            assertTrue(dashboardMetrics.size() > 15, dashboardMetrics.toString());
+            assertTrue(
+                    exported.containsAll(dashboardMetrics),
+                    () -> "not told: " + difference(dashboardMetrics, exported));
+        }
+    }
+
+    private static Set<String> difference(Set<String> all, Set<String> excluded) {
+        Set<String> remaining = new TreeSet<>(all);
+        remaining.removeAll(excluded);
+        return remaining;
+    }
+
+    @Test
+    void requestsAreLabeledByRouteTemplate() throws Exception {
+        try (TestManager manager = TestManager.start()) {
+            String exported = scrape(manager);
+            assertTrue(
+                    exported.contains(
+                            "fabric_http_requests_seconds_count{method=\"GET\",route=\"/v1/status\",status=\"200\"} 1"),
+                    exported);
+            assertTrue(exported.contains("route=\"/v1/nodes/{id}\",status=\"404\"} 1"), exported);
+            assertFalse(exported.contains("nobody"));
+        }
+    }
+
+    @Test
+    void everyAlertHasRunbookSectionAndTest() throws IOException {
+        String alerts = Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"));
+        String alertTests = Files.readString(DEPLOY.resolve("prometheus/alerts.test.yaml"));
+        Set<String> headings = Files.readAllLines(Path.of("..", "docs", "RUNBOOK.md")).stream()
+                .filter(line -> line.startsWith("#"))
+                .map(ManagerMetricsTest::anchor)
+                .collect(Collectors.toSet());
+        Set<String> rules = Pattern.compile("- alert: (\\w+)")
+                .matcher(alerts)
+                .results()
+                .map(match -> match.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
+        Set<String> links = RUNBOOK_LINK
+                .matcher(alerts)
+                .results()
+                .map(match -> match.group(1))
+                .collect(Collectors.toSet());
+        assertEquals(rules.size(), RUNBOOK_LINK.matcher(alerts).results().count(), "each has a link");
+        assertTrue(headings.containsAll(links), () -> "no such heading: " + difference(links, headings));
+        for (String rule : rules) {
+            assertTrue(alertTests.contains("- name: '" + rule + "'"), rule + " is in alerts.test.yaml");
+        }
+    }
+
+    /** Returns the anchor that GitHub generates for a heading. */
+    private static String anchor(String heading) {
+        return heading.replaceFirst("^#+ ", "")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9 -]", "")
+                .replace(' ', '-');
+    }
+}

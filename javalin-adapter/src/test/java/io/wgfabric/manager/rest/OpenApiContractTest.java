@@ -1,0 +1,200 @@
+package io.wgfabric.manager.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.PairReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Tests the OpenAPI document and the guarantees that it makes for all routes. */
+class OpenApiContractTest {
+    @SuppressWarnings("NullAway.Init")
+    private static TestManager manager;
+
+    @SuppressWarnings("NullAway.Init")
+    private static OpenApiValidator openApi;
+
+    @BeforeAll
+    static void start() throws Exception {
+        manager = TestManager.start();
+        CallerFixture.registerManagerKey(manager);
+        openApi = OpenApiValidator.of(manager);
+    }
+
+    @AfterAll
+    static void stop() {
+        manager.close();
+    }
+
+    @Test
+    void everyRouteHasSummaryAndUniqueOperationId() {
+        assertEquals("3.1.1", openApi.document().path("openapi").asString());
+        assertTrue(openApi.routes().contains("POST /v1/join"));
+        assertTrue(openApi.routes().contains("GET " + "/v1/watch"));
+        TreeSet<String> ids = new TreeSet<>();
+        for (String route : openApi.routes()) {
+            JsonNode operation = openApi.operation(route);
+            assertFalse(
+                    operation.path("summary").asString().isEmpty(),
+                    route + ": say in the table of Routes what it does, takes and gives");
+            assertTrue(ids.add(operation.path("operationId").asString()), route + ": its operation id is taken");
+            assertFalse(operation.path(OpenApiGenerator.ALLOWED_CALLERS_FIELD).isEmpty(), route);
+        }
+    }
+
+    @Test
+    void everyReferenceResolves() {
+        for (JsonNode reference : openApi.document().findValues("$ref")) {
+            assertFalse(openApi.document().at(reference.asString().substring(1)).isMissingNode(), reference.asString());
+        }
+    }
+
+    @Test
+    void everyRequestBodyRejectsUnknownFields() throws Exception {
+        for (String route : openApi.routes()) {
+            String body = SampleRequests.body(route, manager);
+            if (body == null) {
+                continue;
+            }
+            String withUnknownField = body.replaceFirst("}$", ",\"colour\":\"red\"}");
+            AuthorizedCaller caller = authorizedCaller(route);
+            String path = SampleRequests.path(route, caller.node().text(), manager);
+            TestResponse response = caller.client().send(method(route), path, withUnknownField);
+
+            assertEquals(400, response.status(), route + ": " + response.body());
+            assertTrue(response.json().path("detail").asString().contains("'colour'"), route + ": " + response.body());
+        }
+    }
+
+    @Test
+    void pagesAddUpToFullList() throws Exception {
+        List<PairReport> pairs = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            NodeId node = CallerFixture.newNode(manager);
+            manager.context
+                    .presence()
+                    .recordHeartbeat(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+            pairs.add(PairReport.direct(node, null)); // null: the handshake age would change between responses
+            manager.issueToken(Role.PEER, 1);
+        }
+        manager.context
+                .presence()
+                .recordHeartbeat(
+                        manager.context.self(),
+                        new Heartbeat(
+                                1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs));
+        TestRestClient operator = manager.operatorClient();
+        int lists = 0;
+        for (String route : openApi.routes()) {
+            String schema = openApi.operation(route)
+                    .at("/responses/200/content/application~1json/schema/$ref")
+                    .asString("");
+            if (!schema.endsWith("Page") || route.equals("GET /v1/audit")) {
+                continue;
+            }
+            lists++;
+            String path = route.substring(4).replace("{id}", "m1");
+            JsonNode allItems = operator.send("GET", path).json().path("items");
+            List<JsonNode> pagedItems = new ArrayList<>();
+            @Nullable String next = "";
+            while (next != null) {
+                JsonNode page = operator.send("GET", path + "?limit=2" + (next.isEmpty() ? "" : "&after=" + next))
+                        .json();
+                assertTrue(page.path("items").size() <= 2, route);
+                page.path("items").forEach(pagedItems::add);
+                next = page.path("next").isString() ? page.path("next").asString() : null;
+                assertTrue(pagedItems.size() <= allItems.size(), route);
+            }
+            assertEquals(allItems.valueStream().toList(), pagedItems, route);
+        }
+        assertTrue(lists >= 2, "nodes and tokens at least");
+    }
+
+    @Test
+    void idempotencyKeyDeduplicatesRetriesAndRejectsReuse() throws Exception {
+        int idempotentRoutes = 0;
+        for (String route : openApi.routes()) {
+            if (!openApi.operation(route).path("parameters").toString().contains("Idempotency-Key")) {
+                continue;
+            }
+            idempotentRoutes++;
+            String key = UUID.randomUUID().toString();
+            AuthorizedCaller caller = authorizedCaller(route);
+            String body = SampleRequests.body(route, manager);
+            String path = SampleRequests.path(route, caller.node().text(), manager);
+            TestResponse first = send(caller.client(), route, path, body, key);
+            TestResponse retry = send(caller.client(), route, path, body, key);
+
+            assertEquals(first.status(), retry.status(), route + ": " + retry.body());
+            assertEquals(first.body(), retry.body(), route);
+            if (body == null && !route.contains("{id}")) {
+                continue;
+            }
+            String otherPath = body == null
+                    ? SampleRequests.path(route, CallerFixture.newNode(manager).text(), manager)
+                    : path;
+            TestResponse other = send(caller.client(), route, otherPath, SampleRequests.body(route, manager), key);
+            assertEquals("request-id-reused", other.slug(), route + ": " + other.body());
+        }
+        assertTrue(idempotentRoutes >= 8, "the changes that there are");
+    }
+
+    /** A 405 response must list the allowed methods (RFC 9110 section 15.5.6). */
+    @Test
+    void unsupportedMethodReturnsAllowHeader() throws Exception {
+        TestRestClient operator = manager.operatorClient();
+        for (Map.Entry<String, JsonNode> path : openApi.document().path("paths").properties()) {
+            TreeSet<String> allowed = new TreeSet<>();
+            path.getValue().propertyNames().forEach(method -> allowed.add(method.toUpperCase(Locale.ROOT)));
+            if (allowed.contains("GET")) {
+                allowed.add("HEAD");
+            }
+            String concretePath = path.getKey().replaceAll("\\{[a-z]+}", "x");
+            for (String method : List.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")) {
+                if (!allowed.contains(method)) {
+                    TestResponse response = operator.send(method, concretePath);
+                    assertEquals(405, response.status(), method + " " + concretePath);
+                    assertEquals(String.join(", ", allowed), response.allow(), method + " " + concretePath);
+                }
+            }
+        }
+    }
+
+    private record AuthorizedCaller(TestRestClient client, NodeId node) {}
+
+    /** Returns a client that may use the route and a node that it may target. */
+    private static AuthorizedCaller authorizedCaller(String route) throws Exception {
+        if (openApi.isForOperators(route)) {
+            NodeId node = CallerFixture.newNode(manager);
+            SampleRequests.prepare(route, node, manager);
+            return new AuthorizedCaller(manager.operatorClient(), node);
+        }
+        TestManager.JoinedNode node = manager.join(null, Role.PEER);
+        SampleRequests.prepare(route, node.id(), manager);
+        return new AuthorizedCaller(manager.clientFor(node), node.id());
+    }
+
+    private static String method(String route) {
+        return route.substring(0, route.indexOf(' '));
+    }
+
+    private static TestResponse send(
+            TestRestClient client, String route, String path, @Nullable String body, String key) throws Exception {
+        return client.send(method(route), path, body, key);
+    }
+}

@@ -1,0 +1,243 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.DnsRecord;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.Operator.AccessLevel;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a valid request for every route from the templates in {@code requests.txt}. */
+final class SampleRequests {
+    private static final Map<String, String> BODIES = readBodies();
+    private static final Random RANDOM = new Random();
+    private static final AtomicInteger NETWORKS = new AtomicInteger();
+    private static final AtomicInteger FLAGS = new AtomicInteger();
+    private static volatile List<Prefix> advertised = List.of(nextSubnet(), nextSubnet());
+    private static final AtomicInteger ADDRESSES = new AtomicInteger();
+
+    private SampleRequests() {}
+
+    /** Returns the lines of a test resource, excluding comments and blank lines. */
+    static List<String> resourceLines(String file) {
+        try (InputStream in = Objects.requireNonNull(SampleRequests.class.getResourceAsStream(file), file)) {
+            String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return text.lines()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Map<String, String> readBodies() {
+        Map<String, String> bodies = new LinkedHashMap<>();
+        for (String line : resourceLines("requests.txt")) {
+            String[] parts = line.split(" +", 3);
+            bodies.put(parts[0] + " " + parts[1], parts[2]);
+        }
+        return bodies;
+    }
+
+    static boolean hasBody(String route) {
+        return BODIES.containsKey(route);
+    }
+
+    /** Returns a fresh request body for a route, or null if the route has none. */
+    static @Nullable String body(String route, TestManager manager) {
+        return body(route, manager, KeyPairs.generateP256());
+    }
+
+    /** @param identity the key pair of the caller's certificate */
+    static @Nullable String body(String route, TestManager manager, KeyPair identity) {
+        String template = BODIES.get(route);
+        if (template == null) {
+            return null;
+        }
+        boolean flag = FLAGS.getAndIncrement() % 2 == 0;
+        return template.replace("{request}", UUID.randomUUID().toString())
+                .replace("{key}", TestManager.newKey().toString())
+                .replace(
+                        "{device-token}",
+                        template.contains("{device-token}")
+                                ? manager.issueToken(Role.DEVICE, 1).text()
+                                : "")
+                .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
+                .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
+                .replace("{key2}", TestManager.newKey().toString())
+                .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
+                .replace("{csr}", template.contains("{csr}") ? certificateRequest(identity) : "")
+                .replace("{flag}", String.valueOf(flag))
+                .replace("{network}", advertised.get(flag ? 0 : 1).toString())
+                .replace("{operator}", OperatorId.of(RANDOM.nextLong()).text())
+                .replace("{oldest}", String.valueOf(tokenSigningKeys(manager).oldest()))
+                .replace("{address}", nextAddress().toString())
+                .replace("{pool}", "10." + (1 + RANDOM.nextInt(254)) + "." + RANDOM.nextInt(256) + ".0/24")
+                .replace(
+                        "{token}",
+                        template.contains("{token}")
+                                ? manager.issueToken(Role.PEER, 1).text()
+                                : "");
+    }
+
+    /** Makes the node and the manager gateways. */
+    private static void makeGateway(NodeId node, TestManager manager) {
+        manager.context
+                .devices()
+                .setGateways(
+                        Actor.system("test"),
+                        new RequestId(UUID.randomUUID().toString()),
+                        new SetGatewaysRequest(
+                                List.of(node.text(), manager.context.self().text()), null, null, null))
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static String gatewayKey(TestManager manager) {
+        manager.context.devices().ensureGateways(false).toCompletableFuture().join();
+        return Base64.getEncoder()
+                .encodeToString(manager.context
+                        .devices()
+                        .keysFor(manager.context.self())
+                        .orElseThrow()
+                        .privateKey()
+                        .toArray());
+    }
+
+    private static String certificateRequest(KeyPair identity) {
+        return Base64.getEncoder()
+                .encodeToString(Certificates.createCsr(identity).toArray());
+    }
+
+    private static Prefix nextSubnet() {
+        return Prefix.of(Prefix.parse("172.16.0.0/12").at(4L * (NETWORKS.getAndIncrement() % 200_000)), 30);
+    }
+
+    /** Returns a different address on each call, until the range wraps around. */
+    private static Address nextAddress() {
+        return Prefix.parse("10.0.0.0/16").at(30_000 + ADDRESSES.getAndIncrement() % 30_000);
+    }
+
+    /** Puts a node into the state that the route requires. */
+    static void prepare(String route, NodeId node, TestManager manager) {
+        if (manager.context.fabric().view().node(node).filter(Node::isActive).isEmpty()) {
+            return;
+        }
+        switch (route) {
+            case "POST /v1/nodes/{id}/release" -> manager.submit(new Command.QuarantineNode(node, "test"));
+            case "PUT /v1/nodes/{id}/routes" -> {
+                advertised = List.of(nextSubnet(), nextSubnet());
+                manager.submit(new InternalCommand.OfferRoutes(node, advertised));
+            }
+            case "PUT /v1/nodes/{id}/hub" ->
+                manager.submit(new InternalCommand.OfferRoutes(
+                        node,
+                        manager.context.fabric().view().cluster().orElseThrow().pools()));
+            case "GET /v1/nodes/{id}/gateway-keys" -> {
+                prepare("PUT /v1/nodes/{id}/hub", node, manager);
+                manager.submit(new Command.SetHub(node, true));
+                makeGateway(node, manager);
+            }
+            case "POST /v1/nodes/{id}/keys" -> manager.submit(new Command.RotateNodeKey(node));
+            default -> {
+                // Other routes need no preparation.
+            }
+        }
+    }
+
+    /** Returns a concrete path for a route. {@code {id}} becomes a node ID, or a token ID for token routes. */
+    static String path(String route, String node, TestManager manager) {
+        String path = route.substring(route.indexOf(' ') + 1);
+        if (path.contains("{operator}")) {
+            Operator operator = new Operator(
+                    OperatorId.of(RANDOM.nextLong()),
+                    UUID.randomUUID().toString(),
+                    AccessLevel.VIEWER,
+                    Bytes.of(new byte[32]));
+            manager.submit(new Command.CreateOperator(operator));
+            return path.replace("{operator}", operator.id().text());
+        }
+        if (path.contains("{address}")) {
+            Address address = nextAddress();
+            manager.submit(new Command.ReserveAddress(address, new NodeName("n" + UUID.randomUUID())));
+            return path.replace("{address}", address.toString());
+        }
+        if (path.contains("{name}")) {
+            NodeName name = new NodeName("n" + UUID.randomUUID());
+            manager.submit(new Command.ChangeDns(null, List.of(new DnsRecord(name, "10.0.9.9")), List.of()));
+            return path.replace("{name}", name.text());
+        }
+        if (path.contains("{key}")) {
+            advanceKeyRotation(route.endsWith("/retire"), manager);
+            return path.replace("{key}", SigningKeyType.TOKEN.text());
+        }
+        if (path.endsWith("/explain")) {
+            return path + "?from=10.9.9.9&to=internet&port=icmp";
+        }
+        if (path.endsWith("/approve")) {
+            return path.replace("{id}", CallerFixture.newPendingNode(manager).text());
+        }
+        if (path.startsWith("/v1/tokens/{id}")) {
+            return path.replace(
+                    "{id}", manager.issueToken(Role.PEER, 1).token().id().text());
+        }
+        return path.replace("{id}", node);
+    }
+
+    /** Advances the token signing key rotation until the old key can be retired, or completes it. */
+    private static void advanceKeyRotation(boolean readyToRetire, TestManager manager) {
+        if (tokenSigningKeys(manager).isStable()) {
+            if (!readyToRetire) {
+                return;
+            }
+            var unused = manager.context
+                    .signing()
+                    .rotate(
+                            Actor.system("test"),
+                            new RequestId(UUID.randomUUID().toString()),
+                            SigningKeyType.TOKEN)
+                    .toCompletableFuture()
+                    .join();
+        }
+        if (tokenSigningKeys(manager).used() < tokenSigningKeys(manager).newest()) {
+            manager.submit(new InternalCommand.UseSigningKey(
+                    SigningKeyType.TOKEN, tokenSigningKeys(manager).newest()));
+        }
+        if (!readyToRetire) {
+            manager.submit(new Command.RetireSigningKey(
+                    SigningKeyType.TOKEN, tokenSigningKeys(manager).oldest()));
+        }
+    }
+
+    private static SigningKeyGenerations tokenSigningKeys(TestManager manager) {
+        return manager.context.fabric().view().signingKeyGenerations(SigningKeyType.TOKEN);
+    }
+}

@@ -1,0 +1,340 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.Operator.AccessLevel;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.DriftDetector;
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.javalin.http.ConnectionLimits;
+import io.wgfabric.javalin.http.RestServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** A single test manager with a real REST API on loopback and an in-memory log. */
+final class TestManager implements AutoCloseable {
+    private static final int UNLIMITED = 1_000_000;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** Holds strong references to the loggers, which would otherwise be garbage-collected along with their levels. */
+    private static final List<Logger> SILENCED_LOGGERS = List.of(
+            Logger.getLogger("io.javalin"), Logger.getLogger("org.eclipse.jetty"), Logger.getLogger("org.jgroups"));
+
+    static {
+        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
+    }
+
+    final AdjustableClock clock = new AdjustableClock();
+    private final Instant startedAt = clock.instant();
+    final FaultInjectingLog log = new FaultInjectingLog(new InProcessLog());
+    final ManagerContext context;
+    final SSLContext managerTls;
+    final OperatorCredential operator = OperatorCredential.generate();
+    private final RestServer server;
+
+    /** A node that has joined the cluster, with its credentials. */
+    record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
+
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
+        this(access, stallTimeout, burst, ConnectionLimits.DEFAULT);
+    }
+
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst, ConnectionLimits limits) {
+        ClusterId cluster = ClusterId.of(RANDOM.nextLong());
+        NodeId self = NodeId.of(RANDOM.nextLong());
+        byte[] sealingKey = Sealer.generateKey();
+        Sealer sealer = new Sealer(sealingKey);
+        ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
+        submit(
+                fabric,
+                ClusterKeyring.bootstrap(
+                        cluster,
+                        List.of(Prefix.parse("10.0.0.0/16")),
+                        sealer,
+                        new Operator(operator.id(), "first", access, operator.hash()),
+                        clock.instant()));
+        submit(
+                fabric,
+                new InternalCommand.JoinNode(
+                        null,
+                        self,
+                        Role.MGMT,
+                        new NodeName("m1"),
+                        newKeys(),
+                        endpoints(),
+                        new ManagerServices("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null)));
+        submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
+        ClusterKeyring keyring =
+                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
+        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        RejectionAggregator rejections = new RejectionAggregator();
+        PresenceTracker presence = new PresenceTracker(clock);
+        context = new ManagerContext(
+                fabric,
+                keyring,
+                new NodeAdmission(
+                        fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
+                new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
+                new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
+                new DeviceAdmission(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
+                netmaps,
+                rejections,
+                presence,
+                new ObservedEndpoints(),
+                new DriftDetector(),
+                self,
+                clock);
+        KeyPair keyPair = KeyPairs.generateP256();
+        X509Certificate ca = keyring.ca().certificate();
+        X509Certificate certificate = keyring.ca()
+                .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
+        managerTls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, trust());
+        server = RestServer.start(
+                new RestService(
+                        context,
+                        stallTimeout,
+                        new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
+                        limits.known()),
+                TlsContexts.context(keyPair.getPrivate(), certificate, ca, new PermissiveClientTrustManager(ca)),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                limits);
+    }
+
+    static TestManager start() {
+        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
+    }
+
+    /** @param access the role of the manager's only operator */
+    static TestManager start(AccessLevel access) {
+        return new TestManager(access, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
+    }
+
+    static TestManager start(Duration stallTimeout) {
+        return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
+    }
+
+    /** @param burst the total number of unauthenticated requests allowed; the limit never refills */
+    static TestManager start(int burst) {
+        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, burst);
+    }
+
+    static TestManager start(ConnectionLimits limits) {
+        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED, limits);
+    }
+
+    ClusterTrustManager trust() {
+        return new ClusterTrustManager(
+                context.keyring().ca().certificate(),
+                context.keyring().cluster(),
+                identity -> identity.role() == Role.MGMT,
+                clock);
+    }
+
+    /** Returns a trust manager that validates certificates as of this manager's start time, ignoring its clock. */
+    ClusterTrustManager trustIgnoringExpiry() {
+        return new ClusterTrustManager(
+                context.keyring().ca().certificate(),
+                context.keyring().cluster(),
+                identity -> identity.role() == Role.MGMT,
+                InstantSource.fixed(startedAt));
+    }
+
+    int port() {
+        return server.port();
+    }
+
+    TestRestClient anonymousClient() {
+        return new TestRestClient(port(), TlsContexts.context(trust()), null);
+    }
+
+    TestRestClient operatorClient() {
+        return new TestRestClient(port(), TlsContexts.context(trust()), operator.reveal());
+    }
+
+    /** Returns the number of requests that failed with an internal error, according to the metrics. */
+    String internalErrorCount() throws IOException, InterruptedException {
+        String internal = operatorClient()
+                .send("GET", "/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.contains("reason=\"internal\""))
+                .findFirst()
+                .orElseThrow();
+        return internal.substring(internal.lastIndexOf(' ') + 1);
+    }
+
+    /** Creates a sign-in link for the operator and returns its code. */
+    String newSignInCode() {
+        try {
+            return operatorClient()
+                    .send("POST", "/v1/sign-in/links")
+                    .json()
+                    .path("link")
+                    .asString()
+                    .replaceFirst(".*#code=", "");
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Returns a client that authenticates with the manager's own certificate. */
+    TestRestClient managerClient() {
+        return new TestRestClient(port(), managerTls, null);
+    }
+
+    TestRestClient clientFor(JoinedNode node) {
+        return new TestRestClient(port(), node.tls(), null);
+    }
+
+    Outcome submit(Command command) {
+        return submit(context.fabric(), command);
+    }
+
+    private static Outcome submit(ReplicatedFabric fabric, Command command) {
+        Outcome outcome = fabric.submit(
+                        Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
+                .toCompletableFuture()
+                .join();
+        return outcome.orThrow();
+    }
+
+    /** Issues a token that is valid for an hour. */
+    TokenIssuer.IssuedToken issueToken(Role role, int uses) {
+        return context.tokens()
+                .issue(
+                        Actor.system("test"),
+                        new RequestId(UUID.randomUUID().toString()),
+                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
+                .toCompletableFuture()
+                .join();
+    }
+
+    static NodeKeys newKeys() {
+        return new NodeKeys(newKey(), newKey());
+    }
+
+    static PublicKey newKey() {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        RANDOM.nextBytes(bytes);
+        return PublicKey.of(bytes);
+    }
+
+    static NodeEndpoints endpoints() {
+        return new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+    }
+
+    static JoinRequest joinRequest(String token, Role role, @Nullable String name, KeyPair tls) {
+        return new JoinRequest(
+                new RequestId(UUID.randomUUID().toString()),
+                token,
+                role,
+                name == null ? null : new NodeName(name),
+                newKeys(),
+                endpoints(),
+                role == Role.MGMT
+                        ? new ManagerServices("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
+                        : null,
+                Certificates.createCsr(tls));
+    }
+
+    /** Joins a peer through the REST API. */
+    JoinedNode join(String name) throws IOException, InterruptedException {
+        return join(name, Role.PEER);
+    }
+
+    JoinedNode join(@Nullable String name, Role role) throws IOException, InterruptedException {
+        return join(name, role, issueToken(role, 1).text());
+    }
+
+    /** Joins a peer that awaits approval. */
+    JoinedNode joinPending(String name) throws IOException, InterruptedException {
+        TestResponse token = operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "needsApproval", true));
+        return join(name, Role.PEER, token.json().path("token").asString());
+    }
+
+    private JoinedNode join(@Nullable String name, Role role, String token) throws IOException, InterruptedException {
+        KeyPair keyPair = KeyPairs.generateP256();
+        TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
+        if (response.status() != 200) {
+            throw new IOException(response.body());
+        }
+        JoinResponse joinResponse = Json.mapper().readValue(response.body(), JoinResponse.class);
+        SSLContext tls = TlsContexts.context(
+                keyPair.getPrivate(),
+                Certificates.decode(joinResponse.certificate()),
+                Certificates.decode(joinResponse.authorities().get(0).certificate()),
+                trust());
+        return new JoinedNode(
+                joinResponse.node().id(), joinResponse.node().name().text(), keyPair, tls, joinResponse);
+    }
+
+    /** Returns a TLS context with the node's certificate and the given trust manager. */
+    SSLContext tlsWithTrust(JoinedNode node, ClusterTrustManager trust) {
+        return TlsContexts.context(
+                node.keyPair().getPrivate(),
+                Certificates.decode(node.joinResponse().certificate()),
+                Certificates.decode(node.joinResponse().authorities().get(0).certificate()),
+                trust);
+    }
+
+    @Override
+    public void close() {
+        server.close();
+        context.fabric().close();
+    }
+}
