@@ -14,13 +14,13 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.ManagerContext;
 import io.wgfabric.manager.rest.Problem;
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.server.AgentMesh;
-import io.wgfabric.manager.server.Environment;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.Front;
 import io.wgfabric.manager.server.HostPort;
-import io.wgfabric.manager.server.LogOpener;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.HttpFrontend;
+import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -77,7 +77,7 @@ public final class EmbeddedManager implements AutoCloseable {
     public record Status(Phase phase, String detail) {}
 
     private final Path dataDirectory;
-    private final Settings settings;
+    private final ServerSettings settings;
     private final HostPort self;
     private final List<HostPort> members;
     private final List<Prefix> pools;
@@ -213,7 +213,7 @@ public final class EmbeddedManager implements AutoCloseable {
             var unused = ready.completeAsync(() -> Objects.requireNonNull(fabric));
             stopReason = server.awaitStop()
                     ? "it was removed from the cluster"
-                    : "its replica has stopped: " + server.haltedBy();
+                    : "its replica has stopped: " + server.haltCause();
         } catch (InterruptedException e) {
             stopReason = "it was closed";
         } finally {
@@ -224,10 +224,10 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private FabricServer openWithRetry() throws InterruptedException {
-        Environment environment = new Environment(
+        ServerEnvironment environment = new ServerEnvironment(
                 new EmbeddedFrontend(),
-                LogOpener::jgroups,
-                new AgentMesh(),
+                ReplicatedLogFactory::jgroups,
+                new InProcessAgentLauncher(),
                 InstantSource.system(),
                 line -> updateStatus(Phase.STARTING, line));
         long backoffMillis = INITIAL_BACKOFF.toMillis();
@@ -245,7 +245,7 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private FabricServer open(Environment environment) throws IOException {
+    private FabricServer open(ServerEnvironment environment) throws IOException {
         List<HostPort> otherMembers =
                 members.stream().filter(member -> !member.equals(self)).toList();
         if (FabricServer.exists(dataDirectory)) {
@@ -303,9 +303,9 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /** Frontend for the application's server, which is already listening and only needs the service and certificate. */
-    private final class EmbeddedFrontend implements Front {
+    private final class EmbeddedFrontend implements HttpFrontend {
         @Override
-        public void check(Settings unused) {
+        public void check(ServerSettings unused) {
             // The application owns the port.
         }
 
@@ -314,7 +314,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 RestService restService,
                 ReloadableKeyManager keyManager,
                 X509ExtendedTrustManager trust,
-                Settings unused) {
+                ServerSettings unused) {
             ManagerContext context = restService.context();
             EmbeddedFabric embedded = new EmbeddedFabric(
                     context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
@@ -342,7 +342,7 @@ public final class EmbeddedManager implements AutoCloseable {
         private @Nullable HostPort self;
         private @Nullable NodeName name;
         private @Nullable InetSocketAddress bind;
-        private int replicationPort = Settings.DEFAULT_REPLICATION_PORT;
+        private int replicationPort = ServerSettings.DEFAULT_REPLICATION_PORT;
         private boolean tunnel;
         private @Nullable Authorizer authorizer;
         private @Nullable X509ExtendedKeyManager certificate;
@@ -366,7 +366,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         private static HostPort parse(String member) {
-            return HostPort.parse(member.strip(), Settings.DEFAULT_PORT);
+            return HostPort.parse(member.strip(), ServerSettings.DEFAULT_PORT);
         }
 
         /** Sets which entry of the member list is this process. Defaults to the member with a local address. */
@@ -450,22 +450,22 @@ public final class EmbeddedManager implements AutoCloseable {
             }
         }
 
-        private Settings settings(HostPort member) {
+        private ServerSettings settings(HostPort member) {
             // A member with a loopback address binds only that address, so that several can run on one machine.
             String host = bind != null
                     ? bind.getHostString()
-                    : member.host().startsWith("127.") ? member.host() : Settings.DEFAULT_BIND;
-            return new Settings(
+                    : member.host().startsWith("127.") ? member.host() : ServerSettings.DEFAULT_BIND;
+            return new ServerSettings(
                     name != null ? name.text() : defaultName(member),
                     member.host(),
                     member.port(),
                     host,
                     bind != null ? bind.getPort() : member.port(),
                     replicationPort,
-                    Settings.DEFAULT_WIREGUARD_PORT,
-                    Settings.DEFAULT_WIREGUARD_PORT + 1,
+                    ServerSettings.DEFAULT_WIREGUARD_PORT,
+                    ServerSettings.DEFAULT_WIREGUARD_PORT + 1,
                     tunnel ? StunCodec.PORT : 0,
-                    Settings.DEFAULT_INTERFACE,
+                    ServerSettings.DEFAULT_INTERFACE,
                     tunnel);
         }
 
@@ -473,7 +473,7 @@ public final class EmbeddedManager implements AutoCloseable {
          * Derives a node name from the member's address. Long names are truncated and end in a hash to stay distinct.
          */
         private static String defaultName(HostPort member) {
-            String address = member.port() == Settings.DEFAULT_PORT ? member.host() : member.toString();
+            String address = member.port() == ServerSettings.DEFAULT_PORT ? member.host() : member.toString();
             String label = ("m-" + address.toLowerCase(Locale.ROOT))
                     .replaceAll("[^a-z0-9]+", "-")
                     .replaceFirst("-$", "");

@@ -5,11 +5,11 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.cli.FabricCommand;
 import io.wgfabric.javalin.cli.Start;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.AgentMesh;
-import io.wgfabric.manager.server.Environment;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.LogOpener;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.ServerSettings;
 import io.wgfabric.simulation.machine.Trees;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -64,9 +64,13 @@ public final class Rehearsal {
 
     private static void rehearse(Path folder, @Nullable String agentClasses) throws IOException, InterruptedException {
         Path data = folder.resolve("m1");
-        Settings settings = settings(freePort(), freePort());
-        Environment environment = new Environment(
-                RestServer.FRONT, LogOpener::jgroups, new AgentMesh(), InstantSource.system(), progress -> {});
+        ServerSettings settings = settings(freePort(), freePort());
+        ServerEnvironment environment = new ServerEnvironment(
+                RestServer.FRONT,
+                ReplicatedLogFactory::jgroups,
+                new InProcessAgentLauncher(),
+                InstantSource.system(),
+                progress -> {});
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));
         try (FabricServer server = FabricServer.init(data, settings, pools, environment)) {
             String name = server.self().name().text();
@@ -122,18 +126,18 @@ public final class Rehearsal {
         }
     }
 
-    private static Settings settings(int port, int replicationPort) {
-        return new Settings(
+    private static ServerSettings settings(int port, int replicationPort) {
+        return new ServerSettings(
                 "m1",
                 "127.0.0.1",
                 port,
                 "127.0.0.1",
                 port,
                 replicationPort,
-                Settings.DEFAULT_WIREGUARD_PORT,
-                Settings.DEFAULT_WIREGUARD_PORT + 1,
+                ServerSettings.DEFAULT_WIREGUARD_PORT,
+                ServerSettings.DEFAULT_WIREGUARD_PORT + 1,
                 0,
-                Settings.DEFAULT_INTERFACE,
+                ServerSettings.DEFAULT_INTERFACE,
                 false);
     }
 

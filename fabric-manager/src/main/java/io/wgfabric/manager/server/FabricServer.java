@@ -34,151 +34,173 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A manager that serves: from the return of {@link #init}, {@link #join} or {@link #run} until it is closed. */
+/**
+ * A running manager. It serves from the moment {@link #init}, {@link #join} or {@link #run} returns until it is closed.
+ */
 public final class FabricServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(FabricServer.class.getName());
 
-    private final ManagerContext core;
-    private final Settings settings;
+    private final ManagerContext context;
+    private final ServerSettings settings;
     private final NodeStore node;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
-    private volatile @Nullable Throwable halted;
+    private volatile @Nullable Throwable haltCause;
 
-    /** The parts to close, the newest first. */
-    private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+    /** The resources to close, in reverse order of creation. */
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    private FabricServer(ManagerContext core, Settings settings, NodeStore node) {
-        this.core = core;
+    private FabricServer(ManagerContext context, ServerSettings settings, NodeStore node) {
+        this.context = context;
         this.settings = settings;
         this.node = node;
     }
 
     /**
-     * Founds a cluster with this machine as its first manager.
+     * Bootstraps a new cluster with this machine as its first manager.
      *
-     * @throws IOException if the folder or a port cannot be had; then nothing is left behind
+     * @throws IOException if the data directory or a port is unavailable, in which case no files are left behind
      */
-    public static FabricServer init(Path data, Settings settings, List<Prefix> pools, Environment environment)
+    public static FabricServer init(
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
             throws IOException {
-        return Launch.init(data, settings, pools, environment);
+        return ServerLauncher.init(dataDirectory, settings, pools, environment);
     }
 
-    /** Joins a cluster through the managers that the token names. */
-    public static FabricServer join(Path data, Settings settings, String token, Environment environment)
+    /** Joins a cluster through the managers listed in the token. */
+    public static FabricServer join(
+            Path dataDirectory, ServerSettings settings, String token, ServerEnvironment environment)
             throws IOException {
-        return join(data, settings, token, List.of(), environment);
+        return join(dataDirectory, settings, token, List.of(), environment);
     }
 
     /**
-     * Joins a cluster as one more manager; waits for a manager that answers, and returns once this one has a vote.
+     * Joins a cluster as an additional manager. Waits for an existing manager to respond, and returns once this one is
+     * a voter.
      *
-     * @param managers the REST interfaces to ask before those that the token names
-     * @throws ControlException if the cluster refuses; then nothing is left behind
+     * @param managers API addresses to try before those listed in the token
+     * @throws ControlException if the cluster rejects the join, in which case no files are left behind
      */
     public static FabricServer join(
-            Path data, Settings settings, String token, List<HostPort> managers, Environment environment)
+            Path dataDirectory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            ServerEnvironment environment)
             throws IOException {
-        return Launch.join(data, settings, token, managers, environment);
+        return ServerLauncher.join(dataDirectory, settings, token, managers, environment);
     }
 
     /**
-     * Starts a manager again.
+     * Restarts an existing manager.
      *
-     * @param settings the settings from now on; they are stored
+     * @param settings the new settings, which are persisted
      */
-    public static FabricServer run(Path data, Settings settings, Environment environment) throws IOException {
-        return run(data, settings, List.of(), environment);
-    }
-
-    /**
-     * Starts a manager again after the others may have moved. Returns once a majority of them is connected.
-     *
-     * @param managers the REST interfaces of other managers; they are stored, and used beside those that it knows
-     */
-    public static FabricServer run(Path data, Settings settings, List<HostPort> managers, Environment environment)
+    public static FabricServer run(Path dataDirectory, ServerSettings settings, ServerEnvironment environment)
             throws IOException {
-        return Launch.run(data, settings, managers, environment);
+        return run(dataDirectory, settings, List.of(), environment);
     }
 
     /**
-     * Locks the file with the sealing key of a manager that does not run.
+     * Restarts an existing manager when the addresses of the others may have changed. Returns once a quorum is
+     * connected.
      *
-     * @param passphrase the present passphrase, if there is one
-     * @param next null to leave the file unlocked
-     * @throws IOException if the passphrase is wrong or the manager runs; then nothing was changed
+     * @param managers API addresses of other managers, which are persisted and used in addition to the known ones
      */
-    public static void relock(Path data, Passphrase passphrase, byte @Nullable [] next) throws IOException {
-        try (DataFolder folder = DataFolder.open(data)) {
-            SealingKeyFile.open(folder.sealingKey(folder.settings()), passphrase)
-                    .relock(next);
-        }
-    }
-
-    /** Returns whether a folder holds a manager that has founded or joined a cluster. */
-    public static boolean exists(Path data) throws IOException {
-        return DataFolder.local(data).isPresent();
+    public static FabricServer run(
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
+            throws IOException {
+        return ServerLauncher.run(dataDirectory, settings, managers, environment);
     }
 
     /**
-     * Removes what a founding or a join has left in a folder that holds no manager.
+     * Changes the passphrase of a stopped manager's sealing key file.
      *
-     * @throws IOException if it holds a manager, or is in use
+     * @param passphrase the current passphrase, if any
+     * @param newPassphrase the new passphrase, or null to leave the file unencrypted
+     * @throws IOException if the passphrase is wrong or the manager is running, in which case nothing is changed
      */
-    public static void clear(Path data) throws IOException {
-        try (DataFolder folder = DataFolder.create(data)) {
-            folder.discard();
+    public static void changePassphrase(
+            Path dataDirectory, PassphraseProvider passphrase, byte @Nullable [] newPassphrase) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            SealingKeyFile.open(directory.sealingKey(directory.settings()), passphrase)
+                    .changePassphrase(newPassphrase);
+        }
+    }
+
+    /** Returns whether the directory contains a manager that has bootstrapped or joined a cluster. */
+    public static boolean exists(Path dataDirectory) throws IOException {
+        return DataDirectory.localAddress(dataDirectory).isPresent();
+    }
+
+    /**
+     * Deletes the leftovers of an unfinished bootstrap or join.
+     *
+     * @throws IOException if the directory contains a manager or is in use
+     */
+    public static void clear(Path dataDirectory) throws IOException {
+        try (DataDirectory directory = DataDirectory.create(dataDirectory)) {
+            directory.discard();
         }
     }
 
     /**
-     * Takes the tunnel and the rules of a manager that does not run off this machine, and erases its folder. The cluster
-     * is not told.
+     * Removes a stopped manager's interfaces and host rules and erases its data directory, without notifying the
+     * cluster.
      *
-     * @throws IOException if the manager runs; then nothing was changed
+     * @throws IOException if the manager is running, in which case nothing is changed
      */
-    public static void erase(Path data) throws IOException {
-        try (DataFolder folder = DataFolder.open(data)) {
-            LeaveClient.tearDown(folder.node());
-            folder.discard();
+    public static void erase(Path dataDirectory) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            LeaveClient.tearDown(directory.nodeStore());
+            directory.discard();
         }
     }
 
-    /** Returns the settings of the manager in this folder. */
-    public static Settings settings(Path data) throws IOException {
-        return DataFolder.settings(data);
+    /** Returns the settings stored in a data directory. */
+    public static ServerSettings settings(Path dataDirectory) throws IOException {
+        return DataDirectory.settings(dataDirectory);
     }
 
-    /** Starts everything else once the replica is there; if it succeeds, the server owns the folder and the replica. */
+    /**
+     * Starts the remaining services on an open replica. On success, the server owns the data directory and the replica.
+     */
     static FabricServer serve(
-            DataFolder folder,
-            Settings settings,
-            Reachable reachable,
-            OtherManagers others,
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
             ReplicatedFabric fabric,
-            Environment environment,
-            SealingKeyFile key,
-            Credentials credentials)
+            ServerEnvironment environment,
+            SealingKeyFile keyFile,
+            ManagerCredentials credentials)
             throws IOException {
-        NodeStore node = folder.node();
-        SealingKeeper sealing = new SealingKeeper(key, node.identity().node());
+        NodeStore node = directory.nodeStore();
+        SealingKeyUpdater sealingKeyUpdater =
+                new SealingKeyUpdater(keyFile, node.identity().node());
         ClusterKeyring keyring =
-                ClusterKeyring.tracking(fabric::view, sealing::sealerOf, environment.certificateLife());
+                ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator refusals = new RejectionAggregator();
         PresenceTracker presence = new PresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
-        ManagerContext core = new ManagerContext(
+        ManagerContext context = new ManagerContext(
                 fabric,
                 keyring,
                 new NodeAdmission(
-                        fabric, keyring, netmaps, refusals, sealing::keyOf, fabric.clock(), presence::isOffline),
+                        fabric,
+                        keyring,
+                        netmaps,
+                        refusals,
+                        sealingKeyUpdater::keyFor,
+                        fabric.clock(),
+                        presence::isOffline),
                 new TokenIssuer(fabric, keyring),
-                new SealingKeyRotation(fabric, sealing::keyOf),
-                new SigningKeyRotation(fabric, keyring, sealing::keyOf, fabric.clock()),
-                new PresharedKeyIssuer(fabric, sealing::keyOf),
-                new DeviceAdmission(fabric, keyring, refusals, presence, sealing::keyOf),
+                new SealingKeyRotation(fabric, sealingKeyUpdater::keyFor),
+                new SigningKeyRotation(fabric, keyring, sealingKeyUpdater::keyFor, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealingKeyUpdater::keyFor),
+                new DeviceAdmission(fabric, keyring, refusals, presence, sealingKeyUpdater::keyFor),
                 netmaps,
                 refusals,
                 presence,
@@ -186,131 +208,132 @@ public final class FabricServer implements AutoCloseable {
                 new DriftDetector(),
                 node.identity().node(),
                 fabric.clock());
-        FabricServer server = new FabricServer(core, settings, node);
+        FabricServer server = new FabricServer(context, settings, node);
         try {
-            server.open(folder, node, reachable, others, sealing, credentials, environment);
+            server.startServices(directory, node, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
-            server.closeParts();
+            server.closeResources();
             throw e;
         }
-        server.parts.addLast(fabric);
-        server.parts.addLast(folder);
+        server.resources.addLast(fabric);
+        server.resources.addLast(directory);
         return server;
     }
 
-    private void open(
-            DataFolder folder,
+    private void startServices(
+            DataDirectory directory,
             NodeStore node,
-            Reachable reachable,
-            OtherManagers others,
-            SealingKeeper sealing,
-            Credentials credentials,
-            Environment environment)
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            SealingKeyUpdater sealingKeyUpdater,
+            ManagerCredentials credentials,
+            ServerEnvironment environment)
             throws IOException {
-        RestService service = new RestService(core);
-        parts.addFirst(service);
-        parts.addFirst(environment
-                .front()
+        RestService service = new RestService(context);
+        resources.addFirst(service);
+        resources.addFirst(environment
+                .frontend()
                 .serve(
                         service,
-                        credentials.keys(),
+                        credentials.keyManager(),
                         new PermissiveClientTrustManager(
-                                credentials.authorities().activeCa()),
+                                credentials.trustBundle().activeCa()),
                         settings));
-        Duties duties = new Duties(
-                core,
+        BackgroundTasks tasks = new BackgroundTasks(
+                context,
                 settings,
-                reachable,
-                others,
-                sealing,
-                new CertificateKeeper(node, credentials, core.fabric().clock()),
-                folder,
-                () -> MembershipQuestion.of(folder, credentials, core.fabric()),
-                this::stopRemoved,
-                this::stopHalted);
-        parts.addFirst(duties);
-        duties.start();
+                advertised,
+                addressBook,
+                sealingKeyUpdater,
+                new ManagerCertificateRenewer(
+                        node, credentials, context.fabric().clock()),
+                directory,
+                () -> RemovalDetector.of(directory, credentials, context.fabric()),
+                this::onRemoved,
+                this::onHalted);
+        resources.addFirst(tasks);
+        tasks.start();
         if (settings.stunPort() != 0) {
-            parts.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
+            resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
         }
         if (settings.tunnel()) {
-            Mesh.Running part = environment.mesh().start(node, settings);
-            parts.addFirst(part);
-            core.observedEndpoints().setSource(part::sees);
+            AgentLauncher.RunningAgent agent = environment.agentLauncher().start(node, settings);
+            resources.addFirst(agent);
+            context.observedEndpoints().setSource(agent::observedEndpoint);
         }
         LOGGER.log(
                 Level.INFO,
                 "manager {0} serves cluster {1} at {2}",
                 self().name(),
-                core.keyring().cluster(),
-                reachable.services().api());
+                context.keyring().cluster(),
+                advertised.services().api());
     }
 
-    private void stopRemoved() {
+    private void onRemoved() {
         if (removed.compareAndSet(false, true)) {
-            stopAside();
+            closeAsync();
         }
     }
 
-    private void stopHalted() {
-        halted = core.fabric().haltCause();
-        stopAside();
+    private void onHalted() {
+        haltCause = context.fabric().haltCause();
+        closeAsync();
     }
 
-    /** Closes the server on another thread: the caller is one of the duties, which are closed too. */
-    private void stopAside() {
+    /** Closes the server on a new thread, because the caller is a background task that closing waits for. */
+    private void closeAsync() {
         new Thread(this::close, "fabric-stop").start();
     }
 
-    /** Returns this manager as the state has it. */
+    /** Returns this manager's node in the replicated state. */
     public Node self() {
-        return core.fabric().view().node(core.self()).orElseThrow();
+        return context.fabric().view().node(context.self()).orElseThrow();
     }
 
-    /** Returns the source of its join tokens. */
+    /** Returns the join token issuer. */
     public TokenIssuer tokens() {
-        return core.tokens();
+        return context.tokens();
     }
 
-    /** Returns its replica of the state, which is closed with the server. */
+    /** Returns the local replica, which is closed together with the server. */
     public ReplicatedFabric fabric() {
-        return core.fabric();
+        return context.fabric();
     }
 
-    public Settings settings() {
+    public ServerSettings settings() {
         return settings;
     }
 
-    /** Blocks until the server was closed, and returns whether it was removed from the cluster. */
+    /** Blocks until the server is closed, and returns whether it was removed from the cluster. */
     public boolean awaitStop() throws InterruptedException {
         stopped.await();
         return removed.get();
     }
 
     /**
-     * Returns why this server stopped by itself, such as a failing disk; null if it serves or stopped for another
-     * reason.
+     * Returns the failure that halted this server, such as a disk error, or null if it is running or stopped for
+     * another reason.
      */
-    public @Nullable Throwable haltedBy() {
-        return halted;
+    public @Nullable Throwable haltCause() {
+        return haltCause;
     }
 
-    /** Stops serving, hands leadership over, and leaves the folder for the next run. Idempotent. */
+    /** Stops the server, transferring leadership and keeping the data directory for the next start. Idempotent. */
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {
-            closeParts();
+            closeResources();
             if (removed.get()) {
-                takeDown();
+                tearDownInterfaces();
             }
             stopped.countDown();
         }
     }
 
     /**
-     * Removes the interfaces of a manager that is no member any more; a manager that only stops leaves its tunnels up.
+     * Removes the interfaces of a manager that was removed from the cluster. A normal shutdown leaves the tunnels up.
      */
-    private void takeDown() {
+    private void tearDownInterfaces() {
         try {
             LeaveClient.tearDown(node);
         } catch (IOException | NetworkConfigException e) {
@@ -318,13 +341,15 @@ public final class FabricServer implements AutoCloseable {
         }
     }
 
-    private void closeParts() {
-        for (AutoCloseable part = parts.pollFirst(); part != null; part = parts.pollFirst()) {
+    private void closeResources() {
+        for (AutoCloseable resource = resources.pollFirst(); resource != null; resource = resources.pollFirst()) {
             try {
-                part.close();
+                resource.close();
             } catch (Exception e) {
                 LOGGER.log(
-                        Level.WARNING, "not closed cleanly: " + part.getClass().getSimpleName(), e);
+                        Level.WARNING,
+                        "not closed cleanly: " + resource.getClass().getSimpleName(),
+                        e);
             }
         }
     }

@@ -16,13 +16,17 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}.
+ * A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}.
  *
- * @param host a name or an address, without brackets
+ * @param host a host name or IP address, without brackets
  */
 public record HostPort(String host, int port) {
 
-    /** @throws IllegalArgumentException if the text has none of these forms */
+    /**
+     * Parses a host with an optional port.
+     *
+     * @throws IllegalArgumentException if the text is malformed
+     */
     public static HostPort parse(String text, int defaultPort) {
         int colon = text.lastIndexOf(':');
         boolean bareV6 = colon >= 0 && text.indexOf(':') != colon && !text.startsWith("[");
@@ -42,13 +46,13 @@ public record HostPort(String host, int port) {
         throw new IllegalArgumentException("'" + text + "' is not HOST or HOST:PORT");
     }
 
-    /** Resolves the host; blocks while a name server is asked. */
+    /** Resolves the host, blocking on DNS. */
     InetSocketAddress resolve() {
         return new InetSocketAddress(host, port);
     }
 
-    /** Returns the addresses of a host. */
-    static List<Address> addresses(String host) throws IOException {
+    /** Resolves a host to its IP addresses. */
+    static List<Address> resolveAll(String host) throws IOException {
         try {
             return Arrays.stream(InetAddress.getAllByName(host))
                     .map(HostPort::withoutScope)
@@ -65,30 +69,30 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Returns the address of this machine that others are likely to reach: the one that its routes use to the outside,
-     * else the first of an interface that is up, else loopback.
+     * Returns the local address that other hosts are most likely to reach. That is the source address of the default
+     * route, or else the first address of an interface that is up, or else loopback.
      */
-    public static String ownAddress() {
+    public static String detectLocalAddress() {
         try (DatagramSocket socket = new DatagramSocket()) {
-            // Connecting a datagram socket sends nothing; it only asks the routing table. The address is of
-            // TEST-NET-1 (RFC 5737).
+            // Connecting a UDP socket sends nothing; it only performs a route lookup. The address is in TEST-NET-1 (RFC
+            // 5737).
             socket.connect(InetAddress.getByAddress(new byte[] {(byte) 192, 0, 2, 1}), 9);
             InetAddress routed = socket.getLocalAddress();
             if (!routed.isAnyLocalAddress() && !routed.isLoopbackAddress()) {
                 return routed.getHostAddress();
             }
         } catch (IOException | UncheckedIOException e) {
-            // No route to the outside: look at the interfaces.
-            return firstAddress();
+            // No default route: fall back to the interface addresses.
+            return firstInterfaceAddress();
         }
-        return firstAddress();
+        return firstInterfaceAddress();
     }
 
-    private static String firstAddress() {
+    private static String firstInterfaceAddress() {
         try {
             return NetworkInterface.networkInterfaces()
                     .filter(HostPort::isUp)
-                    .flatMap(one -> Collections.list(one.getInetAddresses()).stream())
+                    .flatMap(networkInterface -> Collections.list(networkInterface.getInetAddresses()).stream())
                     .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
                     .sorted((a, b) -> Boolean.compare(a instanceof Inet6Address, b instanceof Inet6Address))
                     .map(InetAddress::getHostAddress)
@@ -99,9 +103,9 @@ public record HostPort(String host, int port) {
         }
     }
 
-    private static boolean isUp(NetworkInterface one) {
+    private static boolean isUp(NetworkInterface networkInterface) {
         try {
-            return one.isUp() && !one.isPointToPoint() && !one.isLoopback();
+            return networkInterface.isUp() && !networkInterface.isPointToPoint() && !networkInterface.isLoopback();
         } catch (SocketException e) {
             return false;
         }

@@ -8,9 +8,9 @@ import java.security.Security;
 import java.util.ServiceLoader;
 
 /**
- * Installs the Amazon Corretto Crypto Provider, which signs, verifies and agrees on keys in native code. Java's own
- * provider needs several times as long, and much longer in a process that has just started, which is when all agents
- * come back. Everything also works without it, on another platform.
+ * Installs the Amazon Corretto Crypto Provider for native signing, verification and key agreement. The JDK provider is
+ * several times slower, and slower still right after startup, when all agents reconnect. The provider is optional, so
+ * other platforms work without it.
  */
 public final class NativeCrypto {
     private static final Logger LOGGER = System.getLogger(NativeCrypto.class.getName());
@@ -19,19 +19,19 @@ public final class NativeCrypto {
     private NativeCrypto() {}
 
     /**
-     * Prefers the provider in this whole process, if it exists and can be loaded. This must be called before anything
-     * else uses cryptography, and only by programs: a library leaves the choice to its application.
+     * Makes the native provider the preferred one for the whole process, if it can be loaded. Call this before any
+     * other use of cryptography, and only from a main program: a library leaves the choice to its application.
      *
-     * @return whether it is used from now on
+     * @return whether the provider was installed
      */
     public static boolean install() {
         try {
             for (Provider provider : ServiceLoader.load(Provider.class)) {
-                // If its native library cannot be loaded, the provider exists but offers nothing.
+                // If its native library fails to load, the provider exists but has no services.
                 if (provider.getClass().getName().equals(PROVIDER)
                         && provider.getService("Signature", "SHA256withECDSA") != null) {
                     Security.insertProviderAt(provider, 1);
-                    // The provider is fast at that curve.
+                    // Restrict TLS to the curve that the provider accelerates.
                     TlsContexts.restrictToP256();
                     return true;
                 }

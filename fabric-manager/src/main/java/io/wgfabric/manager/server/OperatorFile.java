@@ -17,34 +17,34 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The file that an operator's commands need: where the managers are, how to verify them, and his credential. Whoever
- * can read the file has the credential, so only its owner may read it.
+ * An operator's credential file, with the manager addresses and the CA that CLI commands need. Anyone who can read the
+ * file has the credential, so it must be readable only by its owner.
  *
- * @param managers {@code HOST:PORT} of REST interfaces
- * @param authority the cluster's authority, DER: its own certificate, or the one from the authority before it
- * @param signIn null for an operator; a person's credential is an ID token
+ * @param managers the API addresses, as {@code HOST:PORT}
+ * @param authority the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
+ * @param signIn the OIDC session of a user, whose credential is an ID token; null for an operator
  */
 public record OperatorFile(
         ClusterId cluster,
         List<String> managers,
         Bytes authority,
         String credential,
-        @Nullable SignIn signIn) {
+        @Nullable OidcSession signIn) {
     /**
-     * A person's sign-in at the identity provider.
+     * A user's session with the OpenID Connect provider.
      *
-     * @param refreshToken null if the provider gives none
-     * @param renewAt when the credential is replaced, by this machine's clock
+     * @param refreshToken null if the provider issues none
+     * @param renewAt when to refresh the credential, according to the local clock
      */
-    public record SignIn(
+    public record OidcSession(
             String issuer, String client, @Nullable String refreshToken, long recheckSeconds, Instant renewAt) {
-        /** The longest use of an ID token; providers let them live for a minute or more. */
-        private static final long MAX_USE_SECONDS = 30;
+        /** The maximum time for which an ID token is used. Providers issue them for at least a minute. */
+        private static final long MAX_TOKEN_USE_SECONDS = 30;
 
-        /** Returns the sign-in whose ID token was issued just now. */
-        public static SignIn of(String issuer, String client, @Nullable String refreshToken, long recheckSeconds) {
-            Instant renewAt = Instant.now().plusSeconds(Math.min(MAX_USE_SECONDS, recheckSeconds / 2));
-            return new SignIn(issuer, client, refreshToken, recheckSeconds, renewAt);
+        /** Returns a session for an ID token that was just issued. */
+        public static OidcSession of(String issuer, String client, @Nullable String refreshToken, long recheckSeconds) {
+            Instant renewAt = Instant.now().plusSeconds(Math.min(MAX_TOKEN_USE_SECONDS, recheckSeconds / 2));
+            return new OidcSession(issuer, client, refreshToken, recheckSeconds, renewAt);
         }
 
         @Override
@@ -53,17 +53,17 @@ public record OperatorFile(
         }
     }
 
-    /** Makes the file of an operator, whose credential lasts until it is revoked. */
+    /** Creates the file of an operator, whose credential is valid until revoked. */
     public OperatorFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
         this(cluster, managers, authority, credential, null);
     }
 
     /**
-     * Returns this file with a credential that is good now. A person's is renewed at the identity provider, and stored.
+     * Returns this file with a currently valid credential. A user's ID token is refreshed and saved if it is due.
      *
-     * @throws IOException if the provider refuses or fails; the message says what to do
+     * @throws IOException if the identity provider rejects the refresh or fails
      */
-    OperatorFile renewed(Path file) throws IOException {
+    OperatorFile refreshIfDue(Path file) throws IOException {
         if (signIn == null || signIn.refreshToken() == null || Instant.now().isBefore(signIn.renewAt())) {
             return this;
         }
@@ -73,17 +73,21 @@ public record OperatorFile(
         } catch (SignInRejectedException e) {
             throw new IOException(e.getMessage() + "; sign in again: fabric operator login", e);
         }
-        OperatorFile next = new OperatorFile(
+        OperatorFile refreshed = new OperatorFile(
                 cluster,
                 managers,
                 authority,
                 tokens.idToken(),
-                SignIn.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds()));
-        next.write(file);
-        return next;
+                OidcSession.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds()));
+        refreshed.write(file);
+        return refreshed;
     }
 
-    /** @throws IOException if the file cannot be read; the message says what to do */
+    /**
+     * Reads an operator file.
+     *
+     * @throws IOException if the file is missing, unreadable or malformed
+     */
     public static OperatorFile read(Path file) throws IOException {
         try {
             return Json.mapper().readValue(Files.readAllBytes(file), OperatorFile.class);
@@ -96,19 +100,17 @@ public record OperatorFile(
         }
     }
 
-    /** Returns this file with the authority that follows. */
-    OperatorFile withAuthority(Bytes next) {
-        return new OperatorFile(cluster, managers, next, credential, signIn);
+    /** Returns a copy with the given CA certificate. */
+    OperatorFile withCa(Bytes newCa) {
+        return new OperatorFile(cluster, managers, newCa, credential, signIn);
     }
 
-    /** Returns this file with the places of the managers now. */
-    OperatorFile withManagers(List<String> now) {
-        return new OperatorFile(cluster, now, authority, credential, signIn);
+    /** Returns a copy with the given manager addresses. */
+    OperatorFile withManagers(List<String> addresses) {
+        return new OperatorFile(cluster, addresses, authority, credential, signIn);
     }
 
-    /**
-     * Writes the file in one step, readable for its owner alone; if it is a link, the file behind the link is written.
-     */
+    /** Writes the file atomically with owner-only permissions, following symbolic links. */
     void write(Path file) throws IOException {
         AtomicFiles.write(file.toRealPath(), Json.mapper().writeValueAsBytes(this));
     }

@@ -20,29 +20,30 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The file with the two keys that a manager has for the cluster's secrets: the sealing key, and its own private key to
- * which a new sealing key is encrypted. They are in one file, since whoever has the private key and the log has the
- * sealing key too. With a passphrase both are locked; without one only the file's mode protects them.
+ * The file that stores a manager's sealing key and the private key for which new sealing keys are wrapped. They share
+ * one file because the private key and the log together reveal the sealing key anyway. With a passphrase both keys are
+ * encrypted; without one, only file permissions protect them.
  *
- * <p>A change is written to another file, which is forced to the disk and renamed, so that there is a complete file at
- * every moment. Used by one thread at a time.
+ * <p>Updates are written to a temporary file, synced and renamed, so a complete file always exists. Not thread-safe.
  */
 final class SealingKeyFile {
     private static final int VERSION = 1;
-    /** The limit of the file's size; the longest form is shorter. */
+    /** The maximum file size, which exceeds that of any valid file. */
     private static final int MAX_BYTES = 4096;
 
-    private static final Set<PosixFilePermission> OTHERS = EnumSet.complementOf(EnumSet.of(
+    private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS = EnumSet.complementOf(EnumSet.of(
             PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE, PosixFilePermission.OWNER_EXECUTE));
 
     private static final Logger LOGGER = System.getLogger(SealingKeyFile.class.getName());
 
     /**
-     * @param managerKey the private key; null if the file is locked, since it is in {@code locked} then
-     * @param sealingKey null until the cluster has given it, and if the file is locked
+     * The JSON format of the key file.
+     *
+     * @param managerKey the private key, or null if the file is encrypted and the key is in {@code locked}
+     * @param sealingKey null until the cluster has supplied it, or if the file is encrypted
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Stored(
+    private record KeyFileContents(
             int version,
             byte @Nullable [] managerKey,
             byte @Nullable [] sealingKey,
@@ -67,26 +68,27 @@ final class SealingKeyFile {
     }
 
     /**
-     * Makes the file of a new manager.
+     * Creates the key file of a new manager.
      *
-     * @param sealingKey null if the cluster gives it later
-     * @throws IOException if there is a file already, or it cannot be written; the message says what to do
+     * @param sealingKey null if the cluster supplies it later
+     * @throws IOException if the file already exists or cannot be written
      */
-    static SealingKeyFile create(Path file, byte @Nullable [] sealingKey, Passphrase passphrase) throws IOException {
+    static SealingKeyFile create(Path file, byte @Nullable [] sealingKey, PassphraseProvider passphrase)
+            throws IOException {
         if (Files.exists(file)) {
             throw new IOException(file + " exists already; choose another --sealing-key");
         }
         byte[] secret = passphrase.read(false);
-        SealingKeyFile made = new SealingKeyFile(
+        SealingKeyFile created = new SealingKeyFile(
                 file,
                 ManagerKey.generate(),
                 sealingKey == null ? null : sealingKey.clone(),
-                secret == null ? null : locking(secret));
-        made.write();
-        return made;
+                secret == null ? null : createLock(secret));
+        created.write();
+        return created;
     }
 
-    private static PassphraseCipher locking(byte[] passphrase) throws IOException {
+    private static PassphraseCipher createLock(byte[] passphrase) throws IOException {
         try {
             return PassphraseCipher.create(passphrase);
         } catch (CryptoException e) {
@@ -96,31 +98,35 @@ final class SealingKeyFile {
         }
     }
 
-    /** Opens the file that an interrupted join has left, or makes a new one: a repeat must show the same public key. */
-    static SealingKeyFile joining(Path file, Passphrase passphrase) throws IOException {
+    /**
+     * Opens the file left by an interrupted join, or creates a new one. A retried join must present the same public
+     * key.
+     */
+    static SealingKeyFile openForJoin(Path file, PassphraseProvider passphrase) throws IOException {
         if (!Files.exists(file)) {
             return create(file, null, passphrase);
         }
-        SealingKeyFile found = open(file, passphrase);
-        if (found.sealingKey != null) {
+        SealingKeyFile existing = open(file, passphrase);
+        if (existing.sealingKey != null) {
             throw new IOException(file + " is another manager's; choose another --sealing-key");
         }
-        return found;
+        return existing;
     }
 
     /**
-     * @throws IOException if the file is missing, others can read it, the passphrase is wrong, or it is damaged; the
-     *     message says what to do
+     * Opens an existing key file.
+     *
+     * @throws IOException if the file is missing, corrupt or accessible to other users, or the passphrase is wrong
      */
-    static SealingKeyFile open(Path file, Passphrase passphrase) throws IOException {
+    static SealingKeyFile open(Path file, PassphraseProvider passphrase) throws IOException {
         byte[] bytes = read(file);
         try {
-            return open(file, Json.mapper().readValue(bytes, Stored.class), passphrase);
+            return open(file, Json.mapper().readValue(bytes, KeyFileContents.class), passphrase);
         } catch (JacksonException | CryptoException e) {
-            String why = e instanceof CryptoException
+            String reason = e instanceof CryptoException
                     ? file + ": " + e.getMessage()
                     : file + " is no sealing key, or damaged";
-            throw new IOException(why + (why.contains("passphrase") ? "" : "; restore it from a backup"), e);
+            throw new IOException(reason + (reason.contains("passphrase") ? "" : "; restore it from a backup"), e);
         } finally {
             Arrays.fill(bytes, (byte) 0);
         }
@@ -128,7 +134,7 @@ final class SealingKeyFile {
 
     private static byte[] read(Path file) throws IOException {
         try {
-            if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
+            if (Files.getPosixFilePermissions(file).stream().anyMatch(NON_OWNER_PERMISSIONS::contains)) {
                 throw new IOException("others than its owner have rights to " + file + "; run: chmod 600 " + file);
             }
             if (Files.size(file) > MAX_BYTES) {
@@ -143,7 +149,8 @@ final class SealingKeyFile {
         }
     }
 
-    private static SealingKeyFile open(Path file, Stored stored, Passphrase passphrase) throws IOException {
+    private static SealingKeyFile open(Path file, KeyFileContents stored, PassphraseProvider passphrase)
+            throws IOException {
         if (stored.version() != VERSION) {
             throw new IOException(file + " has version " + stored.version() + ", and this program knows " + VERSION
                     + "; install a newer version");
@@ -156,9 +163,9 @@ final class SealingKeyFile {
         if (managerKey == null) {
             throw new CryptoException("the manager's key is missing");
         }
-        byte[] unneeded = passphrase.read(false);
-        if (unneeded != null) {
-            Arrays.fill(unneeded, (byte) 0);
+        byte[] unusedPassphrase = passphrase.read(false);
+        if (unusedPassphrase != null) {
+            Arrays.fill(unusedPassphrase, (byte) 0);
             LOGGER.log(
                     Level.WARNING,
                     "{0} is not locked, so the passphrase protects nothing; lock it: fabric server passphrase",
@@ -167,8 +174,8 @@ final class SealingKeyFile {
         return new SealingKeyFile(file, ManagerKey.of(managerKey), stored.sealingKey(), null);
     }
 
-    private static SealingKeyFile unlock(Path file, PassphraseCipher.EncryptedSecret locked, Passphrase passphrase)
-            throws IOException {
+    private static SealingKeyFile unlock(
+            Path file, PassphraseCipher.EncryptedSecret locked, PassphraseProvider passphrase) throws IOException {
         byte[] secret = passphrase.read(true);
         if (secret == null) {
             throw new IOException(
@@ -176,15 +183,15 @@ final class SealingKeyFile {
         }
         try {
             PassphraseCipher lock = PassphraseCipher.of(locked, secret);
-            byte[] opened = lock.decrypt(locked);
-            byte[] managerKey = Arrays.copyOf(opened, ManagerKey.SECRET_BYTES);
-            byte[] sealingKey = opened.length == ManagerKey.SECRET_BYTES
+            byte[] plaintext = lock.decrypt(locked);
+            byte[] managerKey = Arrays.copyOf(plaintext, ManagerKey.SECRET_BYTES);
+            byte[] sealingKey = plaintext.length == ManagerKey.SECRET_BYTES
                     ? null
-                    : Arrays.copyOfRange(opened, ManagerKey.SECRET_BYTES, opened.length);
+                    : Arrays.copyOfRange(plaintext, ManagerKey.SECRET_BYTES, plaintext.length);
             try {
                 return new SealingKeyFile(file, ManagerKey.of(managerKey), sealingKey, lock);
             } finally {
-                Arrays.fill(opened, (byte) 0);
+                Arrays.fill(plaintext, (byte) 0);
                 Arrays.fill(managerKey, (byte) 0);
             }
         } finally {
@@ -196,7 +203,7 @@ final class SealingKeyFile {
         return managerKey;
     }
 
-    /** Returns a copy of the sealing key, which the caller wipes. */
+    /** Returns a copy of the sealing key, which the caller must wipe. */
     byte[] sealingKey() throws IOException {
         if (sealingKey == null) {
             throw new IOException(file + " has no sealing key: the join is not complete; join again");
@@ -204,50 +211,50 @@ final class SealingKeyFile {
         return sealingKey.clone();
     }
 
-    /** Replaces the sealing key; returns once the new one is on disk. */
+    /** Replaces the sealing key and returns once the new key is on disk. */
     void replace(byte[] newSealingKey) throws IOException {
-        byte[] before = sealingKey;
+        byte[] previousKey = sealingKey;
         sealingKey = newSealingKey.clone();
         try {
             write();
         } catch (IOException e) {
-            sealingKey = before;
+            sealingKey = previousKey;
             throw e;
         }
-        if (before != null) {
-            Arrays.fill(before, (byte) 0);
+        if (previousKey != null) {
+            Arrays.fill(previousKey, (byte) 0);
         }
     }
 
-    /** Locks the file with another passphrase; with null only the file's mode protects it. */
-    void relock(byte @Nullable [] passphrase) throws IOException {
-        lock = passphrase == null ? null : locking(passphrase);
+    /** Re-encrypts the file with a new passphrase, or stores it unencrypted if the passphrase is null. */
+    void changePassphrase(byte @Nullable [] passphrase) throws IOException {
+        lock = passphrase == null ? null : createLock(passphrase);
         write();
     }
 
     private void write() throws IOException {
-        byte[] manager = managerKey.secretBytes();
-        byte[] sealing = sealingKey == null ? new byte[0] : sealingKey;
-        PassphraseCipher with = lock;
-        Stored stored;
-        if (with == null) {
-            stored = new Stored(VERSION, manager, sealingKey, null);
+        byte[] managerBytes = managerKey.secretBytes();
+        byte[] sealingBytes = sealingKey == null ? new byte[0] : sealingKey;
+        PassphraseCipher currentLock = lock;
+        KeyFileContents stored;
+        if (currentLock == null) {
+            stored = new KeyFileContents(VERSION, managerBytes, sealingKey, null);
         } else {
-            byte[] both = Arrays.copyOf(manager, manager.length + sealing.length);
-            System.arraycopy(sealing, 0, both, manager.length, sealing.length);
-            stored = new Stored(VERSION, null, null, with.encrypt(both));
-            Arrays.fill(both, (byte) 0);
+            byte[] plaintext = Arrays.copyOf(managerBytes, managerBytes.length + sealingBytes.length);
+            System.arraycopy(sealingBytes, 0, plaintext, managerBytes.length, sealingBytes.length);
+            stored = new KeyFileContents(VERSION, null, null, currentLock.encrypt(plaintext));
+            Arrays.fill(plaintext, (byte) 0);
         }
         byte[] bytes = Json.mapper().writeValueAsBytes(stored);
         try {
             AtomicFiles.write(file, bytes);
         } finally {
             Arrays.fill(bytes, (byte) 0);
-            Arrays.fill(manager, (byte) 0);
+            Arrays.fill(managerBytes, (byte) 0);
         }
     }
 
-    /** Removes a key file that is not needed, and what a crash has left beside it. */
+    /** Deletes a key file and any temporary file left by a crash. */
     static void erase(Path file) throws IOException {
         Files.deleteIfExists(file);
         Files.deleteIfExists(file.resolveSibling(file.getFileName() + ".new"));

@@ -14,37 +14,40 @@ import java.nio.channels.DatagramChannel;
 import java.util.Optional;
 
 /**
- * Tells clients from which address their datagrams come (STUN, RFC 8489), over UDP. It keeps no state of a client
- * except the limits, and answers with at most 52 bytes. One thread does it all: the system drops what does not fit into
- * the socket's buffer meanwhile, and the client asks again.
+ * A STUN server (RFC 8489) that reports each client's reflexive UDP address. It keeps no per-client state except rate
+ * limits, and responses are at most 52 bytes. It is single-threaded: the kernel drops datagrams that overflow the
+ * socket buffer, and clients retry.
  */
 final class StunServer implements AutoCloseable {
     /**
-     * The most answers to one source: at once, and then in each second. Somebody may forge a source's address to have
-     * it flooded.
+     * The per-source response limit, as a burst size and a rate. It prevents reflection attacks on spoofed addresses.
      */
     static final int BURST = 200;
 
     static final int PER_SECOND = 20;
 
-    /** The most answers in total, whatever their sources are. */
-    private static final int BURST_IN_ALL = 10_000;
+    /** The response limit across all sources. */
+    private static final int GLOBAL_BURST = 10_000;
 
-    private static final int PER_SECOND_IN_ALL = 5_000;
+    private static final int GLOBAL_PER_SECOND = 5_000;
 
     private static final int CLOSE_TIMEOUT_MILLIS = 1_000;
     private static final Logger LOGGER = System.getLogger(StunServer.class.getName());
 
     private final DatagramChannel channel;
     private final Thread thread = new Thread(this::serve, "fabric-stun");
-    private final RateLimiter limit = new RateLimiter(System::nanoTime, BURST, PER_SECOND);
-    private final RateLimiter inAll = new RateLimiter(System::nanoTime, BURST_IN_ALL, PER_SECOND_IN_ALL);
+    private final RateLimiter sourceLimiter = new RateLimiter(System::nanoTime, BURST, PER_SECOND);
+    private final RateLimiter globalLimiter = new RateLimiter(System::nanoTime, GLOBAL_BURST, GLOBAL_PER_SECOND);
 
     private StunServer(DatagramChannel channel) {
         this.channel = channel;
     }
 
-    /** @throws IOException if the port cannot be had */
+    /**
+     * Starts a server.
+     *
+     * @throws IOException if the port cannot be bound
+     */
     static StunServer start(String bind, int port) throws IOException {
         DatagramChannel channel = DatagramChannel.open();
         try {
@@ -72,7 +75,7 @@ final class StunServer implements AutoCloseable {
                     buffer.flip();
                     byte[] datagram = new byte[buffer.remaining()];
                     buffer.get(datagram);
-                    answer(datagram, from);
+                    respond(datagram, from);
                 }
             } catch (ClosedChannelException e) {
                 return;
@@ -83,24 +86,26 @@ final class StunServer implements AutoCloseable {
         }
     }
 
-    private void answer(byte[] datagram, InetSocketAddress from) throws ClosedChannelException {
+    private void respond(byte[] datagram, InetSocketAddress from) throws ClosedChannelException {
         if (from.getPort() == 0) {
             return;
         }
         Endpoint source = new Endpoint(Address.of(from.getAddress()), from.getPort());
-        Optional<byte[]> answer = StunCodec.respond(datagram, source);
-        if (answer.isPresent() && limit.tryAcquire(source.address().toString()) && inAll.tryAcquire("all")) {
-            send(answer.get(), from);
+        Optional<byte[]> response = StunCodec.respond(datagram, source);
+        if (response.isPresent()
+                && sourceLimiter.tryAcquire(source.address().toString())
+                && globalLimiter.tryAcquire("all")) {
+            send(response.get(), from);
         }
     }
 
-    private void send(byte[] answer, InetSocketAddress to) throws ClosedChannelException {
+    private void send(byte[] response, InetSocketAddress to) throws ClosedChannelException {
         try {
-            var unused = channel.send(ByteBuffer.wrap(answer), to);
+            var unused = channel.send(ByteBuffer.wrap(response), to);
         } catch (ClosedChannelException e) {
             throw e;
         } catch (IOException e) {
-            // A failure, such as a network that is not reachable, concerns only one client.
+            // A send failure, such as an unreachable network, affects only this client.
             LOGGER.log(Level.DEBUG, "a STUN answer was not sent: {0}", e.getMessage());
         }
     }
@@ -109,7 +114,7 @@ final class StunServer implements AutoCloseable {
     public void close() throws IOException {
         channel.close();
         try {
-            // The kernel keeps a closed socket bound until the thread that is blocked on it has returned.
+            // The kernel keeps a closed socket bound until the thread blocked on it returns.
             thread.join(CLOSE_TIMEOUT_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

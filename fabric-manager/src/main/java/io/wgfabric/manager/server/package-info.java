@@ -1,4 +1,4 @@
-/** The life of a manager: its data folder, its start, its replicated log and its unattended duties. */
+/** The manager lifecycle: data directory, startup, replicated log and background tasks. */
 @NullMarked
 package io.wgfabric.manager.server;
 

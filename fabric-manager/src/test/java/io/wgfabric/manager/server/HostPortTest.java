@@ -19,20 +19,20 @@ class HostPortTest {
         "[2001:db8::1], [2001:db8::1]:7443",
         "[2001:db8::1]:8443, [2001:db8::1]:8443"
     })
-    void readsEachForm(String text, String expected) {
+    void parsesAllFormats(String text, String expected) {
         assertEquals(expected, HostPort.parse(text, 7443).toString());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ":7443", "m1:", "m1:0", "m1:65536", "m1:http"})
-    void refusesWhatIsNeither(String text) {
+    void rejectsMalformedInput(String text) {
         assertThrows(IllegalArgumentException.class, () -> HostPort.parse(text, 7443));
     }
 
     @Test
-    void ownAddressIsAnAddress() {
+    void detectedLocalAddressIsValid() {
         assertEquals(
-                HostPort.ownAddress().contains(":") ? 128 : 32,
-                Address.parse(HostPort.ownAddress()).bits());
+                HostPort.detectLocalAddress().contains(":") ? 128 : 32,
+                Address.parse(HostPort.detectLocalAddress()).bits());
     }
 }

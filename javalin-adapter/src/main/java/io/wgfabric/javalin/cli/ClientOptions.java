@@ -3,7 +3,7 @@ package io.wgfabric.javalin.cli;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -55,7 +55,7 @@ final class ClientOptions {
             return lent;
         }
         Path file = operatorFile();
-        return file == null ? Access.folder(folder()) : Access.operator(file);
+        return file == null ? ManagerClients.forDataDirectory(folder()) : ManagerClients.forOperator(file);
     }
 
     /** Returns the operator's file to use, or null if the data folder has what is needed. */
@@ -111,7 +111,7 @@ final class ClientOptions {
             warnIfStale(read);
             Path file = operatorFile();
             if (file != null) {
-                Access.remember(file, client.advertisedManagers());
+                ManagerClients.updateManagerAddresses(file, client.advertisedManagers());
             }
             return read;
         } catch (ControlException e) {

@@ -13,7 +13,7 @@ import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.oidc.OpenIdClient;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ final class LoginCommand implements Callable<Integer> {
         if (file == null || known == null || known.signIn() == null) {
             printLink();
         } else {
-            signIn(known, offer(Access.anonymous(known)), file);
+            signIn(known, offer(ManagerClients.anonymous(known)), file);
         }
         return 0;
     }
@@ -117,9 +117,10 @@ final class LoginCommand implements Callable<Integer> {
                 cluster.managers(),
                 cluster.authority(),
                 tokens.idToken(),
-                OperatorFile.SignIn.of(offer.issuer(), offer.client(), tokens.refreshToken(), offer.recheckSeconds()));
+                OperatorFile.OidcSession.of(
+                        offer.issuer(), offer.client(), tokens.refreshToken(), offer.recheckSeconds()));
         ApiResponses.SessionInfo session =
-                Access.operator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
+                ManagerClients.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
         printer.printValue(
                 session, () -> "Signed in as " + session.name() + ", with access " + session.access() + ".\n");

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.manager.server.HostPort;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ServerSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -28,7 +28,7 @@ final class ManagerOption {
         return managers == null
                 ? List.of()
                 : managers.stream()
-                        .map(text -> HostPort.parse(text, Settings.DEFAULT_PORT))
+                        .map(text -> HostPort.parse(text, ServerSettings.DEFAULT_PORT))
                         .toList();
     }
 

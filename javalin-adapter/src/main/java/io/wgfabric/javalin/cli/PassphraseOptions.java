@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.core.crypto.PassphraseCipher;
-import io.wgfabric.manager.server.Passphrase;
+import io.wgfabric.manager.server.PassphraseProvider;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
  * Gets the passphrase of the sealing key from a file, the environment or a person at a terminal; never from an
  * argument.
  */
-final class PassphraseOptions implements Passphrase {
+final class PassphraseOptions implements PassphraseProvider {
     private static final String VARIABLE = "FABRIC_PASSPHRASE";
 
     @Option(

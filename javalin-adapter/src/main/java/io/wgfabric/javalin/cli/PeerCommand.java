@@ -10,7 +10,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.wire.ApiRequests;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -245,7 +245,7 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             // A manager offers networks as any node does, for instance to be the exit of its devices.
-            NodeStore ofManager = Access.node(place.store().directory());
+            NodeStore ofManager = ManagerClients.nodeStore(place.store().directory());
             NodeStore store = ofManager.hasJoined() ? ofManager : place.store();
             NodeStore.Identity identity = store.identity();
             boolean hub = networks.contains("hub");

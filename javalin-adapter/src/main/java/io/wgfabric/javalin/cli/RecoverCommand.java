@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Revision;
-import io.wgfabric.manager.server.Recovery;
+import io.wgfabric.manager.server.QuorumRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -51,9 +51,9 @@ final class RecoverCommand implements Callable<Integer> {
         }
         PrintWriter out = spec.commandLine().getOut();
         Path folder = ClientOptions.dataFolder(data);
-        try (Recovery recovery = Recovery.open(
+        try (QuorumRecovery recovery = QuorumRecovery.open(
                 folder, ServerCommand.environment(spec.commandLine().getErr()))) {
-            Recovery.Plan plan = recovery.plan();
+            QuorumRecovery.RecoveryPlan plan = recovery.plan();
             describe(plan, out);
             if (!yes) {
                 out.println();
@@ -62,7 +62,7 @@ final class RecoverCommand implements Callable<Integer> {
                 return 0;
             }
             out.flush();
-            Revision revision = recovery.carryOut(user(), reason);
+            Revision revision = recovery.execute(user(), reason);
             out.println();
             out.println("Done: epoch " + plan.epoch() + " begins at revision " + revision + " with manager "
                     + plan.survivor() + " alone. Start it, and let it grow again:");
@@ -74,17 +74,17 @@ final class RecoverCommand implements Callable<Integer> {
         }
     }
 
-    private static void describe(Recovery.Plan plan, PrintWriter out) {
+    private static void describe(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
         out.println("Cluster " + plan.cluster() + " goes on in epoch " + plan.epoch() + " with manager "
                 + plan.survivor() + " (" + plan.node() + ") alone, from revision " + plan.revision() + ".");
         out.println(
                 plan.dropped().isEmpty()
                         ? "No other manager is dropped."
                         : "Dropped, for good: " + String.join(", ", plan.dropped()) + ".");
-        if (!plan.hasVote()) {
+        if (!plan.wasVoter()) {
             out.println("This manager had no vote: it may lack much that was decided. Look for a better one first.");
         }
-        if (plan.begun()) {
+        if (plan.inProgress()) {
             out.println("This recovery was begun before and not finished.");
         }
     }

@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.Revision;
-import io.wgfabric.manager.server.Restore;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.BackupRestorer;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -59,9 +59,9 @@ final class RestoreCommand implements Callable<Integer> {
         if (spec == null || file == null) {
             throw new IllegalStateException("picocli fills this in");
         }
-        Restore restore = Restore.verify(file, backupKey, passphrase);
+        BackupRestorer restore = BackupRestorer.verify(file, backupKey, passphrase);
         PrintWriter out = spec.commandLine().getOut();
-        Restore.Contents contents = restore.contents();
+        BackupRestorer.BackupSummary contents = restore.summary();
         out.println("The backup is whole: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
                 + contents.revision() + ", " + contents.nodes() + " nodes, " + contents.tokens() + " tokens, managers "
                 + String.join(", ", contents.managers()) + ".");
@@ -70,8 +70,8 @@ final class RestoreCommand implements Callable<Integer> {
         if (check) {
             return 0;
         }
-        Settings settings = options.settings();
-        Revision revision = restore.carryOut(
+        ServerSettings settings = options.settings();
+        Revision revision = restore.execute(
                 options.data(),
                 settings,
                 RecoverCommand.user(),

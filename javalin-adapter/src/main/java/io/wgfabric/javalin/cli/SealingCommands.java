@@ -61,7 +61,7 @@ final class SealingCommands {
             }
             Path folder = ClientOptions.dataFolder(data);
             Path file = next.file;
-            FabricServer.relock(folder, current, file == null ? null : PassphraseOptions.readFile(file));
+            FabricServer.changePassphrase(folder, current, file == null ? null : PassphraseOptions.readFile(file));
             spec.commandLine()
                     .getOut()
                     .println(

@@ -11,13 +11,13 @@ import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.Access;
-import io.wgfabric.manager.server.AgentMesh;
-import io.wgfabric.manager.server.Environment;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.server.NativeCrypto;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.System.Logger;
@@ -59,15 +59,15 @@ final class ServerCommand {
     /** The lifetime of the tokens that {@code init} prints. */
     private static final Duration FIRST_TTL = Duration.ofHours(24);
 
-    static Environment environment(PrintWriter err) {
-        return environment(err, LogOpener::jgroups);
+    static ServerEnvironment environment(PrintWriter err) {
+        return environment(err, ReplicatedLogFactory::jgroups);
     }
 
-    private static Environment environment(PrintWriter err, LogOpener replication) {
-        return new Environment(
+    private static ServerEnvironment environment(PrintWriter err, ReplicatedLogFactory replication) {
+        return new ServerEnvironment(
                 RestServer.FRONT,
                 replication,
-                new AgentMesh(),
+                new InProcessAgentLauncher(),
                 InstantSource.system(),
                 line -> Logs.say(err, java.util.logging.Level.INFO, "", line, null));
     }
@@ -86,7 +86,7 @@ final class ServerCommand {
         @Mixin
         private LogOptions log = new LogOptions();
 
-        abstract FabricServer start(ServerOptions given, Environment environment) throws IOException;
+        abstract FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException;
 
         abstract void announce(FabricServer server, ServerOptions given, PrintWriter out);
 
@@ -113,7 +113,7 @@ final class ServerCommand {
                 }
                 return 0;
             }
-            Access.Kept access = new Access.Kept(options.data());
+            ManagerClients.CachingClientProvider access = new ManagerClients.CachingClientProvider(options.data());
             Runnable endCommands = CommandServer.start(options.data(), command -> lend(access, command));
             Thread stop = new Thread(() -> stop(server, endCommands), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(stop);
@@ -121,7 +121,7 @@ final class ServerCommand {
             out.flush();
             boolean removed = server.awaitStop();
             endCommands.run();
-            Throwable halted = server.haltedBy();
+            Throwable halted = server.haltCause();
             if (removed) {
                 failed(err, "this manager was removed from the cluster; its data folder is of no more use");
             } else if (halted != null) {
@@ -135,7 +135,7 @@ final class ServerCommand {
         }
 
         /** Returns whether a command asks the managers, and lets it do so over connections that are open. */
-        private static boolean lend(Access.Kept access, Object command) {
+        private static boolean lend(ManagerClients.CachingClientProvider access, Object command) {
             if (!(command instanceof Inquiry inquiry)) {
                 return false;
             }
@@ -207,7 +207,7 @@ final class ServerCommand {
         }
 
         @Override
-        FabricServer start(ServerOptions given, Environment environment) throws IOException {
+        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
             FabricServer server = FabricServer.init(given.data(), given.settings(), pools.pools(), environment);
             if (topology != Topology.MESH) {
                 var unused = server.fabric()
@@ -224,7 +224,7 @@ final class ServerCommand {
 
         @Override
         void announce(FabricServer server, ServerOptions given, PrintWriter out) {
-            Settings settings = server.settings();
+            ServerSettings settings = server.settings();
             out.println("Cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " is up. Its first manager is "
                     + server.self().name() + " at " + settings.advertise() + ":" + settings.advertisedPort() + ".");
@@ -293,7 +293,7 @@ final class ServerCommand {
         }
 
         @Override
-        FabricServer start(ServerOptions given, Environment environment) throws IOException {
+        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
             return FabricServer.join(given.data(), given.settings(), token, managers.places(), environment);
         }
 
@@ -346,7 +346,7 @@ final class ServerCommand {
         private ManagerOption managers = new ManagerOption();
 
         @Override
-        FabricServer start(ServerOptions given, Environment environment) throws IOException {
+        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
             Path data = given.data();
             return FabricServer.run(data, given.changed(FabricServer.settings(data)), managers.places(), environment);
         }

@@ -2,8 +2,8 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.api.NodeName;
 import io.wgfabric.manager.server.HostPort;
-import io.wgfabric.manager.server.LogOpener;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -86,15 +86,15 @@ final class ServerOptions {
     private @Nullable Integer electionTimeout;
 
     /** Returns how this manager replicates. This is not a stored setting, so the next start may leave it out. */
-    LogOpener replication() {
+    ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
-            return LogOpener::jgroups;
+            return ReplicatedLogFactory::jgroups;
         }
         if (electionTimeout < MIN_ELECTION || electionTimeout > MAX_ELECTION) {
             throw new IllegalArgumentException("--election-timeout lies between " + MIN_ELECTION + " and "
                     + MAX_ELECTION + " ms, not " + electionTimeout);
         }
-        return LogOpener.jgroups(Duration.ofMillis(electionTimeout));
+        return ReplicatedLogFactory.jgroups(Duration.ofMillis(electionTimeout));
     }
 
     Path data() {
@@ -102,32 +102,32 @@ final class ServerOptions {
     }
 
     /** Returns the settings of a new manager. */
-    Settings settings() {
-        String address = advertise == null ? HostPort.ownAddress() : advertise;
-        int main = or(wireguardPort, Settings.DEFAULT_WIREGUARD_PORT);
-        return changed(new Settings(
+    ServerSettings settings() {
+        String address = advertise == null ? HostPort.detectLocalAddress() : advertise;
+        int main = or(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
+        return changed(new ServerSettings(
                 HostName.asNodeName("manager"),
-                HostPort.parse(address, Settings.DEFAULT_PORT).host(),
-                Settings.DEFAULT_PORT,
-                Settings.DEFAULT_BIND,
-                Settings.DEFAULT_PORT,
-                Settings.DEFAULT_REPLICATION_PORT,
+                HostPort.parse(address, ServerSettings.DEFAULT_PORT).host(),
+                ServerSettings.DEFAULT_PORT,
+                ServerSettings.DEFAULT_BIND,
+                ServerSettings.DEFAULT_PORT,
+                ServerSettings.DEFAULT_REPLICATION_PORT,
                 main,
                 main == 65_535 ? main - 1 : main + 1,
                 0,
-                Settings.DEFAULT_INTERFACE,
+                ServerSettings.DEFAULT_INTERFACE,
                 true));
     }
 
     /** Returns the settings of a manager that has run before, with the changes that the options ask for. */
-    Settings changed(Settings before) {
+    ServerSettings changed(ServerSettings before) {
         int newPort = or(port, before.port());
         // The two ports differ behind a forwarded port; otherwise the advertised one follows the other.
         int advertisedBefore = before.advertisedPort() == before.port() ? newPort : before.advertisedPort();
         HostPort advertised = advertise == null
                 ? new HostPort(before.advertise(), advertisedBefore)
                 : HostPort.parse(advertise, newPort);
-        Settings changed = new Settings(
+        ServerSettings changed = new ServerSettings(
                 name == null ? before.name() : new NodeName(name).text(),
                 advertised.host(),
                 advertised.port(),

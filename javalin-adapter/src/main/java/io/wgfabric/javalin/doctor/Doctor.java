@@ -15,10 +15,10 @@ import io.wgfabric.javalin.doctor.ManagerChecks.Sight;
 import io.wgfabric.javalin.doctor.NodeChecks.Holder;
 import io.wgfabric.javalin.doctor.NodeChecks.Under;
 import io.wgfabric.javalin.doctor.NodeChecks.Wire;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.HostPort;
-import io.wgfabric.manager.server.Probe;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -74,8 +74,9 @@ public final class Doctor {
             node(place, place.node());
         }
         try {
-            Access.Way way =
-                    operator != null && (always || place.node() == null) ? Access.operatorWay(operator) : way(place);
+            ManagerClients.ClientWithTrust way = operator != null && (always || place.node() == null)
+                    ? ManagerClients.forOperatorWithTrust(operator)
+                    : way(place);
             if (way != null) {
                 managers(place, way);
             }
@@ -88,20 +89,21 @@ public final class Doctor {
         found.add(finding);
     }
 
-    private static Access.@Nullable Way way(Place place) throws IOException {
+    private static ManagerClients.@Nullable ClientWithTrust way(Place place) throws IOException {
         NodeStore node = place.node();
         if (node == null) {
             return null;
         }
         return place.settings() == null
-                ? new Access.Way(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
-                : Access.folderWay(place.folder());
+                ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
+                : ManagerClients.forDataDirectoryWithTrust(place.folder());
     }
 
     private void host(Place place) {
         add(HostChecks.rights(HostProbe.rights(), place.tunnel()));
         if (place.tunnel()) {
-            WireGuardBackends.HostCapabilities means = WireGuardBackends.detectCapabilities(Settings.DEFAULT_INTERFACE);
+            WireGuardBackends.HostCapabilities means =
+                    WireGuardBackends.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             found.addAll(HostChecks.programs(means));
             if (!means.hasKernelSupport()) {
                 add(HostChecks.watchers(HostProbe.watchers(HostChecks.WATCHERS)));
@@ -119,10 +121,10 @@ public final class Doctor {
 
     /** Checks the ports that a new node would use. */
     private void ports() {
-        udp(Settings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
-        udp(Settings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
-        tcp(Settings.DEFAULT_PORT, "--port");
-        tcp(Settings.DEFAULT_REPLICATION_PORT, "--replication-port");
+        udp(ServerSettings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
+        udp(ServerSettings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
+        tcp(ServerSettings.DEFAULT_PORT, "--port");
+        tcp(ServerSettings.DEFAULT_REPLICATION_PORT, "--replication-port");
     }
 
     private void udp(int port, String option) {
@@ -144,7 +146,7 @@ public final class Doctor {
                     CertificateRenewalPolicy.isNotYetValid(certificate, now) ? apart(place) : null,
                     place.start()));
             NodeStore.Identity identity = node.identity();
-            Settings settings = place.settings();
+            ServerSettings settings = place.settings();
             if (settings != null) {
                 listening(settings, place);
             }
@@ -165,7 +167,7 @@ public final class Doctor {
      * none does.
      */
     private @Nullable Duration apart(Place place) throws IOException {
-        Access.Way way = way(place);
+        ManagerClients.ClientWithTrust way = way(place);
         if (way == null) {
             return null;
         }
@@ -176,34 +178,36 @@ public final class Doctor {
                 .orElse(null);
     }
 
-    private void listening(Settings settings, Place place) throws IOException {
-        HostPort rest = settings.local();
-        boolean serves = Probe.connects(rest) && isThisCluster(place, rest);
-        Holder holder = serves ? Holder.THIS_MANAGER : Probe.connects(rest) ? Holder.ANOTHER : Holder.NOBODY;
+    private void listening(ServerSettings settings, Place place) throws IOException {
+        HostPort rest = settings.localAddress();
+        boolean serves = ConnectivityProbe.acceptsTcp(rest) && isThisCluster(place, rest);
+        Holder holder =
+                serves ? Holder.THIS_MANAGER : ConnectivityProbe.acceptsTcp(rest) ? Holder.ANOTHER : Holder.NOBODY;
         add(NodeChecks.listens(settings.port(), "--port", holder));
-        boolean replicates = Probe.connects(new HostPort(rest.host(), settings.replicationPort()));
+        boolean replicates = ConnectivityProbe.acceptsTcp(new HostPort(rest.host(), settings.replicationPort()));
         // A manager opens and closes both ports together.
         Holder second = !replicates ? Holder.NOBODY : serves ? Holder.THIS_MANAGER : Holder.ANOTHER;
         add(NodeChecks.listens(settings.replicationPort(), "--replication-port", second));
-        for (String other : Access.replicationOfOthers(place.folder())) {
-            boolean open = Probe.connects(HostPort.parse(other, Settings.DEFAULT_REPLICATION_PORT));
+        for (String other : ManagerClients.otherReplicationAddresses(place.folder())) {
+            boolean open = ConnectivityProbe.acceptsTcp(HostPort.parse(other, ServerSettings.DEFAULT_REPLICATION_PORT));
             add(NodeChecks.reaches(other, open));
         }
     }
 
     private boolean isThisCluster(Place place, HostPort rest) throws IOException {
-        return new ManagerClock(Access.folderWay(place.folder()).trust(), clock)
+        return new ManagerClock(
+                        ManagerClients.forDataDirectoryWithTrust(place.folder()).trust(), clock)
                 .ahead(rest.toString())
                 .isPresent();
     }
 
-    private void managers(Place place, Access.Way way) throws IOException {
+    private void managers(Place place, ManagerClients.ClientWithTrust way) throws IOException {
         List<Sight> sights = new ManagerProbe(way.client(), way.trust(), clock).look();
         for (Sight sight : sights) {
             boolean silent = sight.trouble() != null && sight.trouble().slug().equals("unreachable");
             Optional<String> tunnel = silent
-                    ? HostProbe.tunnelTo(
-                            HostPort.parse(sight.at(), Settings.DEFAULT_PORT).host())
+                    ? HostProbe.tunnelTo(HostPort.parse(sight.at(), ServerSettings.DEFAULT_PORT)
+                            .host())
                     : Optional.empty();
             add(tunnel.map(link -> ManagerChecks.swallowed(sight, link)).orElseGet(() -> ManagerChecks.answers(sight)));
             if (sight.status() != null || sight.ahead() != null) {
@@ -274,7 +278,8 @@ public final class Doctor {
 
     private void paths(String interfaceName, List<Sight> sights) {
         List<Under> unders = sights.stream()
-                .map(sight -> HostPort.parse(sight.at(), Settings.DEFAULT_PORT).host())
+                .map(sight ->
+                        HostPort.parse(sight.at(), ServerSettings.DEFAULT_PORT).host())
                 .distinct()
                 .flatMap(host -> HostProbe.under(interfaceName, host).stream())
                 .limit(MOST_PATHS)

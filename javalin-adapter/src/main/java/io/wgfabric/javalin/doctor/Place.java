@@ -1,9 +1,9 @@
 package io.wgfabric.javalin.doctor;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.manager.server.Access;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param settings the manager's settings; null for a peer
  */
 record Place(
-        Path folder, @Nullable NodeStore node, @Nullable Settings settings) {
+        Path folder, @Nullable NodeStore node, @Nullable ServerSettings settings) {
 
     /** @throws IOException if the folder cannot be read; the message says what to do */
     static Place of(Path folder) throws IOException {
@@ -26,7 +26,7 @@ record Place(
             throw new IOException("no right to read " + folder + "; repeat it as root, or as its owner");
         }
         if (Files.exists(folder.resolve("settings.json"))) {
-            return new Place(folder, Access.node(folder), FabricServer.settings(folder));
+            return new Place(folder, ManagerClients.nodeStore(folder), FabricServer.settings(folder));
         }
         NodeStore store = new NodeStore(folder);
         return new Place(folder, store.hasJoined() ? store : null, null);
@@ -51,7 +51,7 @@ record Place(
         paths.add(folder);
         if (settings != null) {
             paths.add(node.directory());
-            paths.addAll(Access.secretFiles(folder, settings));
+            paths.addAll(ManagerClients.secretFiles(folder, settings));
         } else {
             paths.addAll(node.secretFiles());
         }

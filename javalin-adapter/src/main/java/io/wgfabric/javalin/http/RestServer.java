@@ -4,9 +4,9 @@ import io.javalin.Javalin;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.server.Front;
-import io.wgfabric.manager.server.ServerPorts;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.HttpFrontend;
+import io.wgfabric.manager.server.PortChecker;
+import io.wgfabric.manager.server.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import javax.net.ssl.SSLContext;
@@ -29,15 +29,18 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 /** The HTTP server of a standalone manager: TLS 1.3 only, HTTP/2 and HTTP/1.1 by ALPN. Serves from start to close. */
 public final class RestServer implements AutoCloseable {
     /** Starts this server for a manager, at the address and the port of its settings. */
-    public static final Front FRONT = new Front() {
+    public static final HttpFrontend FRONT = new HttpFrontend() {
         @Override
-        public void check(Settings settings) throws IOException {
-            ServerPorts.checkRest(settings);
+        public void check(ServerSettings settings) throws IOException {
+            PortChecker.checkApiPort(settings);
         }
 
         @Override
         public AutoCloseable serve(
-                RestService service, ReloadableKeyManager keys, X509ExtendedTrustManager trust, Settings settings) {
+                RestService service,
+                ReloadableKeyManager keys,
+                X509ExtendedTrustManager trust,
+                ServerSettings settings) {
             return start(
                     service,
                     TlsContexts.context(keys, trust),

@@ -67,7 +67,8 @@ class ApplyCommandTest {
 
     private String run(FabricServer manager, int exit, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--data", clusters.data(manager.settings().name()).toString()));
+        all.addAll(List.of(
+                "--data", clusters.dataDirectory(manager.settings().name()).toString()));
         Run run = Run.of(all.toArray(String[]::new));
         assertEquals(exit, run.exit(), run::toString);
         return run.out() + run.err();

@@ -83,7 +83,7 @@ class FabricCommandTest {
     private static Result asAdmin(String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--context");
-        all.add(cluster.data("m1").resolve("operator.json").toString());
+        all.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
         return run(all.toArray(String[]::new));
     }
 
@@ -135,7 +135,7 @@ class FabricCommandTest {
         assertEquals(0, made.exit(), made.err());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         assertTrue(made.out().contains("sealing.key"), made.out());
-        String key = cluster.data("m1").resolve("sealing.key").toString();
+        String key = cluster.dataDirectory("m1").resolve("sealing.key").toString();
         Result checked = run("restore", file.toString(), "--backup-key", key, "--check");
         assertEquals(0, checked.exit(), checked.err());
         assertTrue(checked.out().contains("The backup is whole: cluster "), checked.out());
@@ -157,7 +157,8 @@ class FabricCommandTest {
 
     @Test
     void managerThatRunsIsNotRecovered() {
-        Result refused = run("server", "recover", "--data", cluster.data("m1").toString(), "--yes");
+        Result refused =
+                run("server", "recover", "--data", cluster.dataDirectory("m1").toString(), "--yes");
 
         assertEquals(1, refused.exit());
         assertTrue(refused.oneLine().contains("in use by a manager that runs"));
@@ -166,7 +167,7 @@ class FabricCommandTest {
     @Test
     void recoveryIsDescribedFirstAndDoneWithYes() throws Exception {
         cluster.init("alone").close();
-        String data = cluster.data("alone").toString();
+        String data = cluster.dataDirectory("alone").toString();
 
         Result described = run("server", "recover", "--data", data);
         Result done = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
@@ -179,7 +180,7 @@ class FabricCommandTest {
 
     @Test
     void managerIsErasedOnlyWithYes_andNotWhileItRuns() throws Exception {
-        Path data = cluster.data("erased");
+        Path data = cluster.dataDirectory("erased");
         FabricServer manager = cluster.init("erased");
         assertEquals(
                 1, run("server", "erase", "--data", data.toString(), "--yes").exit());
@@ -268,7 +269,7 @@ class FabricCommandTest {
         StringWriter out = new StringWriter();
         CommandLine line = FabricCommand.commandLine();
         line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(new StringWriter(), true));
-        String context = cluster.data("m1").resolve("operator.json").toString();
+        String context = cluster.dataDirectory("m1").resolve("operator.json").toString();
         Thread follower = new Thread(
                 () -> line.execute("audit", "--follow", "--after", "0", "-o", "json", "--context", context),
                 "follower");
@@ -295,7 +296,9 @@ class FabricCommandTest {
 
     @Test
     void dataFolderIsCredentialEnough() {
-        assertEquals(0, run("status", "--data", cluster.data("m1").toString()).exit());
+        assertEquals(
+                0,
+                run("status", "--data", cluster.dataDirectory("m1").toString()).exit());
     }
 
     @Test
@@ -323,7 +326,7 @@ class FabricCommandTest {
 
     @Test
     void unreachableManagersAreNamed() throws Exception {
-        String file = Files.readString(cluster.data("m1").resolve("operator.json"));
+        String file = Files.readString(cluster.dataDirectory("m1").resolve("operator.json"));
         Path other = Files.writeString(
                 root.resolve("other.json"), file.replace(":" + server.settings().port(), ":" + TestCluster.freePort()));
 
@@ -335,7 +338,7 @@ class FabricCommandTest {
 
     @Test
     void managerThatIsSlowAtHandshakesIsGivenMoreTime() throws Exception {
-        String file = Files.readString(cluster.data("m1").resolve("operator.json"));
+        String file = Files.readString(cluster.dataDirectory("m1").resolve("operator.json"));
         int port = server.settings().port();
         try (SlowFront front = new SlowFront(port, Duration.ofMillis(2_500))) {
             Path slow = Files.writeString(root.resolve("slow.json"), file.replace(":" + port, ":" + front.port()));
@@ -348,7 +351,7 @@ class FabricCommandTest {
 
     @Test
     void soIsTheOneThatANodeHearsFrom() throws Exception {
-        NodeStore manager = new NodeStore(cluster.data("m1").resolve("node"));
+        NodeStore manager = new NodeStore(cluster.dataDirectory("m1").resolve("node"));
         try (SlowFront front = new SlowFront(server.settings().port(), Duration.ofMillis(2_500))) {
             ControlClient client = NodeClientFactory.of(manager, List.of("127.0.0.1:" + front.port()));
             int connections = 0;

@@ -57,7 +57,7 @@ class IpamCommandTest {
         List<String> all = new ArrayList<>(List.of("ipam"));
         all.addAll(List.of(arguments));
         all.add("--context");
-        all.add(cluster.data("m1").resolve("operator.json").toString());
+        all.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         CommandLine line = FabricCommand.commandLine();

@@ -92,7 +92,7 @@ class JsonLogTest {
     void requestOfAJoinIsTheSameInTheAgentsLogTheManagersAndTheAuditChain() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer server = cluster.init("m1");
-            String token = TestCluster.token(server, Role.PEER, 1);
+            String token = TestCluster.issueToken(server, Role.PEER, 1);
             Level before = OURS.getLevel();
             OURS.setLevel(Level.INFO);
             OURS.addHandler(handler);

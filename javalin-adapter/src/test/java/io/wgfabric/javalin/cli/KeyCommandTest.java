@@ -59,7 +59,7 @@ class KeyCommandTest {
             JoinClient.join(
                     new NodeStore(root.resolve("p1")),
                     new JoinClient.JoinOptions(
-                            TestCluster.token(first, Role.PEER, 1),
+                            TestCluster.issueToken(first, Role.PEER, 1),
                             Role.PEER,
                             new NodeName("p1"),
                             null,

@@ -61,7 +61,7 @@ class PolicyCommandTest {
         JoinClient.join(
                 new NodeStore(root.resolve(name)),
                 new JoinClient.JoinOptions(
-                        TestCluster.token(manager, Role.PEER, 1),
+                        TestCluster.issueToken(manager, Role.PEER, 1),
                         Role.PEER,
                         new NodeName(name),
                         null,
@@ -77,7 +77,7 @@ class PolicyCommandTest {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             Path file = Files.copy(root.resolve("m1/operator.json"), root.resolve("mine.json"));
-            cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
+            cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             assertEquals(1, OperatorFile.read(file).managers().size());
             await().until(() -> {
                 FabricCommand.commandLine().execute("node", "list", "-o", "json", "--context", file.toString());

@@ -18,7 +18,7 @@ import io.wgfabric.api.Topology;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.CreateTokenRequest;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -187,7 +187,7 @@ class DailyJobsTest {
             Download file = page.waitForDownload(Pages.button(page, "Add operator")::click);
             assertEquals(
                     "alice",
-                    Access.operator(file.path())
+                    ManagerClients.forOperator(file.path())
                             .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class)
                             .name());
         });

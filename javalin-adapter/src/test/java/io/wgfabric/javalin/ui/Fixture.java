@@ -14,11 +14,11 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.Environment;
+import io.wgfabric.manager.server.AgentLauncher;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.LogOpener;
-import io.wgfabric.manager.server.Mesh;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.ServerSettings;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,20 +49,20 @@ final class Fixture implements AutoCloseable {
     Fixture(Path root, int count, TestNodes.Say say) throws IOException {
         this.root = root;
         nodes = new TestNodes(root, say);
-        Environment environment = new Environment(
-                RestServer.FRONT, LogOpener::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
+        ServerEnvironment environment = new ServerEnvironment(
+                RestServer.FRONT, ReplicatedLogFactory::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
         managers.add(FabricServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;
-            String token = TestCluster.token(managers.get(0), Role.MGMT, 1);
+            String token = TestCluster.issueToken(managers.get(0), Role.MGMT, 1);
             managers.add(FabricServer.join(root.resolve(name), settings(name), token, environment));
         }
     }
 
     /** Returns the settings of a manager that takes part in the mesh. */
-    private static Settings settings(String name) {
-        Settings free = TestCluster.settings(name);
-        return new Settings(
+    private static ServerSettings settings(String name) {
+        ServerSettings free = TestCluster.settings(name);
+        return new ServerSettings(
                 name,
                 free.advertise(),
                 free.advertisedPort(),
@@ -77,18 +77,18 @@ final class Fixture implements AutoCloseable {
     }
 
     /** A mesh without interfaces: instead of an agent {@link TestNodes} speaks for the manager, as long as it runs. */
-    private final class SpokenMesh implements Mesh {
+    private final class SpokenMesh implements AgentLauncher {
         @Override
-        public void check(Settings settings) {
+        public void check(ServerSettings settings) {
             // This mesh needs nothing from the machine.
         }
 
         @Override
-        public Running start(NodeStore node, Settings settings) throws IOException {
+        public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
             nodes.speak(settings.name(), node);
-            return new Running() {
+            return new RunningAgent() {
                 @Override
-                public Optional<Endpoint> sees(NodeId other) {
+                public Optional<Endpoint> observedEndpoint(NodeId other) {
                     return Optional.empty();
                 }
 
@@ -134,7 +134,7 @@ final class Fixture implements AutoCloseable {
     }
 
     String token(int uses) {
-        return TestCluster.token(managers.get(0), Role.PEER, uses);
+        return TestCluster.issueToken(managers.get(0), Role.PEER, uses);
     }
 
     @Override

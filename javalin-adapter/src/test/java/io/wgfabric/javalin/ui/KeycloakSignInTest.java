@@ -13,7 +13,7 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.SignedJWT;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.javalin.cli.FabricCommand;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.server.OperatorFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -150,7 +150,7 @@ class KeycloakSignInTest {
         OperatorFile admin = OperatorFile.read(fabric.admin());
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
-        return Access.operator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
+        return ManagerClients.forOperator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
                 .call(method, path, null, String.class);
     }
 

@@ -17,7 +17,7 @@ import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Operator;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.manager.devices.QrDecoder;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -202,7 +202,7 @@ class WebPageBrowserTest {
 
     @Test
     void linkOfTheLoginCommandSignsAPhoneIn() throws Exception {
-        String link = Access.operator(fabric.admin())
+        String link = ManagerClients.forOperator(fabric.admin())
                 .call("POST", "/v1/sign-in/links", null, ApiResponses.SignInLink.class)
                 .link();
         Page phone = browser.page(Browser.Look.PHONE);

@@ -53,7 +53,7 @@ class FreshInstallSecretsTest {
         Path data;
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer server = cluster.init("m1");
-            data = cluster.data("m1");
+            data = cluster.dataDirectory("m1");
             FabricView view = server.fabric().view();
             secrets.put("id", view.cluster().orElseThrow().id().text());
             secrets.put(

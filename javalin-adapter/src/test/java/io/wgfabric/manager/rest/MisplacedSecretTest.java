@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.manager.server.Canaries;
 import io.wgfabric.manager.server.CapturedLog;
+import io.wgfabric.manager.server.SecretScanner;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -26,12 +26,12 @@ class MisplacedSecretTest {
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\\[?\"([^\"]*)\"");
 
     private final String secret = OperatorCredential.generate().reveal();
-    private final Canaries canaries = new Canaries();
+    private final SecretScanner canaries = new SecretScanner();
 
     @Test
     void misplacedSecretIsNotEchoedLoggedOrStored() throws Exception {
-        canaries.plant("misplaced", secret.substring(secret.lastIndexOf('.') + 1));
-        assertEquals(Set.of("misplaced"), canaries.in("x" + secret));
+        canaries.register("misplaced", secret.substring(secret.lastIndexOf('.') + 1));
+        assertEquals(Set.of("misplaced"), canaries.scan("x" + secret));
         try (TestManager manager = TestManager.start();
                 CapturedLog log = CapturedLog.start()) {
             CallerFixture.registerManagerKey(manager);
@@ -43,7 +43,7 @@ class MisplacedSecretTest {
                 for (Map.Entry<String, TestResponse> result :
                         sendWithSecret(manager, admin, openApi, route).entrySet()) {
                     positions++;
-                    if (!canaries.in(result.getValue().body()).isEmpty()) {
+                    if (!canaries.scan(result.getValue().body()).isEmpty()) {
                         echoed.add(result.getKey() + ": " + result.getValue().body());
                     }
                 }
@@ -51,11 +51,11 @@ class MisplacedSecretTest {
             assertEquals(Set.of(), echoed, "if it is meant to be read by others, it is free text");
             assertTrue(positions > 40, "all routes were asked, not " + positions);
             manager.context.refusals().flush(manager.context.fabric(), "test");
-            assertEquals(Set.of(), canaries.in(admin.send("GET", "/metrics").body()));
+            assertEquals(Set.of(), canaries.scan(admin.send("GET", "/metrics").body()));
             byte[] state = StateCodec.encode(
                     manager.context.fabric().freshState().toCompletableFuture().join());
-            assertEquals(Set.of(), canaries.in(state), "the audit chain is in it");
-            assertEquals(Set.of(), canaries.in(log.text()));
+            assertEquals(Set.of(), canaries.scan(state), "the audit chain is in it");
+            assertEquals(Set.of(), canaries.scan(log.text()));
         }
     }
 

@@ -89,7 +89,7 @@ class PromtoolTest {
     void agentMetricsPassLint() throws Exception {
         Path metricsFile = root.resolve("fabric.prom");
         try (TestCluster cluster = new TestCluster(root)) {
-            String token = TestCluster.token(cluster.init("m1"), Role.PEER, 1);
+            String token = TestCluster.issueToken(cluster.init("m1"), Role.PEER, 1);
             NodeStore store = new NodeStore(root.resolve("web-1"));
             JoinClient.join(
                     store,

@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Tests with real agents and a real manager what an agent does that is admitted late, or shut out for a while. */
+/** Tests how a real agent behaves while it is pending approval or quarantined by a real manager. */
 @Timeout(180)
 class AgentAdmissionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -51,7 +51,7 @@ class AgentAdmissionTest {
     void start() throws Exception {
         cluster = new TestCluster(root);
         cluster.init("m1");
-        operator = Access.folder(cluster.data("m1"));
+        operator = ManagerClients.forDataDirectory(cluster.dataDirectory("m1"));
     }
 
     @AfterEach
@@ -59,10 +59,10 @@ class AgentAdmissionTest {
         cluster.close();
     }
 
-    /** Counts what an agent asks of its interfaces. Real ones need rights that tests do not have. */
-    private static final class Asked implements WireGuardBackend {
+    /** A fake WireGuard backend that counts calls, because real interfaces need privileges that tests lack. */
+    private static final class CountingBackend implements WireGuardBackend {
         private final AtomicInteger changes = new AtomicInteger();
-        private final AtomicInteger tornDown = new AtomicInteger();
+        private final AtomicInteger tearDowns = new AtomicInteger();
 
         @Override
         public ActualNetwork read() {
@@ -70,13 +70,13 @@ class AgentAdmissionTest {
         }
 
         @Override
-        public void apply(List<NetworkChange> asked) {
-            changes.addAndGet(asked.size());
+        public void apply(List<NetworkChange> requested) {
+            changes.addAndGet(requested.size());
         }
 
         @Override
         public void tearDown() {
-            tornDown.incrementAndGet();
+            tearDowns.incrementAndGet();
         }
 
         @Override
@@ -89,14 +89,14 @@ class AgentAdmissionTest {
         return new NodeStore(root.resolve(name));
     }
 
-    private JoinResponse join(String name, Map<String, Object> token) throws Exception {
-        String text = operator.call("POST", "/v1/tokens", token, JsonNode.class)
+    private JoinResponse join(String name, Map<String, Object> tokenRequest) throws Exception {
+        String token = operator.call("POST", "/v1/tokens", tokenRequest, JsonNode.class)
                 .path("token")
                 .asString();
         return JoinClient.join(
                 store(name),
                 new JoinClient.JoinOptions(
-                        text,
+                        token,
                         Role.PEER,
                         new NodeName(name),
                         null,
@@ -113,61 +113,61 @@ class AgentAdmissionTest {
     }
 
     @Test
-    void pendingAgentWaitsAndGetsItsConfigurationOnceItIsApproved() throws Exception {
-        JoinResponse answer = join("web-1", Map.of("role", "peer", "needsApproval", true));
-        assertNull(answer.netmap());
-        Asked tunnel = new Asked();
-        try (Agent agent = Agent.start(store("web-1"), List.of(), tunnel)) {
+    void pendingAgentReceivesNetmapAfterApproval() throws Exception {
+        JoinResponse response = join("web-1", Map.of("role", "peer", "needsApproval", true));
+        assertNull(response.netmap());
+        CountingBackend backend = new CountingBackend();
+        try (Agent agent = Agent.start(store("web-1"), List.of(), backend)) {
             await("the agent says that it is there")
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> operator.call("GET", "/v1/nodes/web-1", null, JsonNode.class)
                             .path("lastSeen")
                             .isString());
             assertEquals("pending", status("web-1"));
-            assertEquals(0, tunnel.changes.get());
+            assertEquals(0, backend.changes.get());
             assertTrue(store("web-1").netmap().isEmpty());
 
             operator.call("POST", "/v1/nodes/web-1/approve", null, Void.class);
 
-            await().atMost(PATIENCE).until(() -> tunnel.changes.get() > 0);
-            await().atMost(PATIENCE).until(() -> status("web-1").equals("online"));
+            await().atMost(TIMEOUT).until(() -> backend.changes.get() > 0);
+            await().atMost(TIMEOUT).until(() -> status("web-1").equals("online"));
             assertTrue(store("web-1").netmap().isPresent());
             assertEquals("web-1", agent.identity().name().text());
         }
     }
 
     @Test
-    void quarantinedAgentTakesItsInterfacesDownAndComesBackOnceItIsReleased() throws Exception {
+    void quarantinedAgentTearsDownInterfacesUntilReleased() throws Exception {
         join("web-1", Map.of("role", "peer"));
-        Asked tunnel = new Asked();
-        try (Agent agent = Agent.start(store("web-1"), List.of(), tunnel)) {
-            await().atMost(PATIENCE).until(() -> status("web-1").equals("online"));
+        CountingBackend backend = new CountingBackend();
+        try (Agent agent = Agent.start(store("web-1"), List.of(), backend)) {
+            await().atMost(TIMEOUT).until(() -> status("web-1").equals("online"));
             operator.call("POST", "/v1/nodes/web-1/quarantine", Map.of("reason", "odd traffic"), Void.class);
-            await().atMost(PATIENCE).until(() -> tunnel.tornDown.get() > 0);
-            int before = tunnel.changes.get();
+            await().atMost(TIMEOUT).until(() -> backend.tearDowns.get() > 0);
+            int changesBefore = backend.changes.get();
 
             operator.call("POST", "/v1/nodes/web-1/release", null, Void.class);
 
-            await().atMost(PATIENCE).until(() -> tunnel.changes.get() > before);
-            await().atMost(PATIENCE).until(() -> status("web-1").equals("online"));
+            await().atMost(TIMEOUT).until(() -> backend.changes.get() > changesBefore);
+            await().atMost(TIMEOUT).until(() -> status("web-1").equals("online"));
             assertFalse(agent.identity().managers().isEmpty());
         }
     }
 
-    /** Somebody who took over a manager must not open the networks of its nodes' hosts. */
+    /** A compromised manager must not be able to expose the local networks of nodes. */
     @Test
-    void agentDoesNotForwardWhatItsOwnAdministratorHasNotOffered_whateverManagersSay() throws Exception {
+    void agentIgnoresRoutesNotAdvertisedLocally() throws Exception {
         join("web-1", Map.of("role", "peer"));
         try (CapturedLog log = CapturedLog.start();
-                Agent agent = Agent.start(store("web-1"), List.of(), new Asked())) {
-            Map<String, Object> network = Map.of("networks", List.of("192.0.2.0/24"));
-            // The request is in the node's name, as a manager that was taken over could send it: the node's
-            // administrator has offered nothing.
-            String node = "/v1/nodes/" + agent.identity().node();
-            NodeClientFactory.of(store("web-1")).call("PUT", node + "/offered-routes", network, Void.class);
-            operator.call("PUT", node + "/routes", network, Void.class);
+                Agent agent = Agent.start(store("web-1"), List.of(), new CountingBackend())) {
+            Map<String, Object> routes = Map.of("networks", List.of("192.0.2.0/24"));
+            // Send the request as the node, as a compromised manager could. The node's administrator has advertised no
+            // routes.
+            String nodePath = "/v1/nodes/" + agent.identity().node();
+            NodeClientFactory.of(store("web-1")).call("PUT", nodePath + "/offered-routes", routes, Void.class);
+            operator.call("PUT", nodePath + "/routes", routes, Void.class);
 
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> new String(log.text(), StandardCharsets.UTF_8)
                             .contains("the managers have this machine forward to [192.0.2.0/24], and it offers []"));
             assertFalse(Files.exists(root.resolve("web-1").resolve("forwarding.json")), "it has switched something on");

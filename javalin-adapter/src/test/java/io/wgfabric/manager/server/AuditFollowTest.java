@@ -41,11 +41,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests {@code fabric audit} on a cluster that changes meanwhile. */
+/** Tests {@code fabric audit} while the cluster is changing. */
 @Timeout(300)
 @Tag("integration")
 class AuditFollowTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -55,7 +55,7 @@ class AuditFollowTest {
     private TestCluster cluster;
 
     @BeforeEach
-    void prepare() {
+    void setUp() {
         cluster = new TestCluster(root);
     }
 
@@ -64,22 +64,22 @@ class AuditFollowTest {
         cluster.close();
     }
 
-    /** A command that runs until it ends by itself or is stopped. */
-    private static final class Running {
+    /** A CLI command that runs on its own thread until it exits or is stopped. */
+    private static final class RunningCommand {
         private final StringWriter out = new StringWriter();
         private final StringWriter err = new StringWriter();
         private final CompletableFuture<Integer> exit = new CompletableFuture<>();
         private final Thread thread;
 
-        Running(String... arguments) {
-            CommandLine line = FabricCommand.commandLine();
-            line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-            thread = new Thread(() -> exit.complete(line.execute(arguments)), "command");
+        RunningCommand(String... arguments) {
+            CommandLine commandLine = FabricCommand.commandLine();
+            commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+            thread = new Thread(() -> exit.complete(commandLine.execute(arguments)), "command");
             thread.start();
         }
 
-        /** Returns the numbers of the entries that it has shown as JSON lines, in their order. */
-        List<Long> numbers() {
+        /** Returns the numbers of the audit entries printed so far, in order. */
+        List<Long> entryNumbers() {
             return out.toString()
                     .lines()
                     .map(line ->
@@ -93,42 +93,43 @@ class AuditFollowTest {
         }
     }
 
-    private static Running run(String... arguments) {
-        return new Running(arguments);
+    private static RunningCommand run(String... arguments) {
+        return new RunningCommand(arguments);
     }
 
     private static String api(FabricServer server) {
         return Objects.requireNonNull(server.self().services()).api();
     }
 
-    /** Writes an operator's file that names these managers, in the order in which they are asked. */
-    private String context(String name, String credential, List<FabricServer> servers) throws IOException {
-        OperatorFile own = OperatorFile.read(DataFolder.operatorFile(cluster.data("m1")));
+    /** Writes an operator file that lists the given managers in the order in which they are tried. */
+    private String writeOperatorFile(String name, String credential, List<FabricServer> servers) throws IOException {
+        OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
         List<String> managers = servers.stream().map(AuditFollowTest::api).toList();
         Path file = root.resolve(name);
         AtomicFiles.write(
                 file,
                 Json.mapper()
-                        .writeValueAsBytes(new OperatorFile(own.cluster(), managers, own.authority(), credential)));
+                        .writeValueAsBytes(
+                                new OperatorFile(adminFile.cluster(), managers, adminFile.authority(), credential)));
         return file.toString();
     }
 
-    private static long newest(FabricServer server) {
+    private static long lastEntryNumber(FabricServer server) {
         List<AuditEntry> audit = server.fabric().view().audit();
         return audit.get(audit.size() - 1).number();
     }
 
     @Test
-    void followerLosesAndRepeatsNothingWhenItsManagerStops() throws Exception {
+    void followPrintsEachEntryOnceAcrossFailover() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
         FabricServer second = cluster.join("m2", token);
         FabricServer third = cluster.join("m3", token);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> third.fabric().log().status().voters().size() == 3);
-        String own =
-                OperatorFile.read(DataFolder.operatorFile(cluster.data("m1"))).credential();
-        Running follower = run(
+        String adminCredential = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
+                .credential();
+        RunningCommand follower = run(
                 "audit",
                 "--follow",
                 "--after",
@@ -136,108 +137,110 @@ class AuditFollowTest {
                 "-o",
                 "json",
                 "--context",
-                context("all.json", own, List.of(first, second, third)));
+                writeOperatorFile("all.json", adminCredential, List.of(first, second, third)));
         try {
-            await().atMost(PATIENCE).until(() -> follower.numbers().size() >= newest(first));
+            await().atMost(TIMEOUT).until(() -> follower.entryNumbers().size() >= lastEntryNumber(first));
             CompletableFuture<Void> stopping = CompletableFuture.runAsync(first::close);
-            ControlClient others = Access.operator(Path.of(context("others.json", own, List.of(second, third))));
+            ControlClient client = ManagerClients.forOperator(
+                    Path.of(writeOperatorFile("others.json", adminCredential, List.of(second, third))));
             for (int i = 0; i < 5; i++) {
-                others.call("POST", "/v1/tokens", Map.of("role", "peer"), Void.class);
+                client.call("POST", "/v1/tokens", Map.of("role", "peer"), Void.class);
             }
             stopping.join();
-            await().atMost(PATIENCE)
-                    .untilAsserted(() ->
-                            assertEquals(newest(second), follower.numbers().size()));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertEquals(
+                            lastEntryNumber(second), follower.entryNumbers().size()));
         } finally {
             follower.stop();
         }
-        List<Long> numbers = follower.numbers();
+        List<Long> numbers = follower.entryNumbers();
         assertEquals(LongStream.rangeClosed(1, numbers.size()).boxed().toList(), numbers);
     }
 
     @Test
-    void followersOfARevokedOperatorEndAtEveryManager() throws Exception {
+    void followExitsOnAllManagersWhenOperatorIsRevoked() throws Exception {
         FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
+        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
         OperatorCredential credential = OperatorCredential.generate();
         submit(
                 first,
                 new Command.CreateOperator(
                         new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
-        List<Running> followers = new ArrayList<>();
+        List<RunningCommand> followers = new ArrayList<>();
         try {
             for (FabricServer server : List.of(first, second)) {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .until(() ->
                                 server.fabric().view().operator(credential.id()).isPresent());
-                String context = context(server.self().name() + ".json", credential.reveal(), List.of(server));
+                String context =
+                        writeOperatorFile(server.self().name() + ".json", credential.reveal(), List.of(server));
                 followers.add(run("audit", "--follow", "--after", "0", "-o", "json", "--context", context));
             }
-            for (Running follower : followers) {
-                await().atMost(PATIENCE).until(() -> !follower.numbers().isEmpty());
+            for (RunningCommand follower : followers) {
+                await().atMost(TIMEOUT).until(() -> !follower.entryNumbers().isEmpty());
             }
 
             submit(first, new Command.RevokeOperator(credential.id()));
 
-            for (Running follower : followers) {
-                await().atMost(PATIENCE).until(follower.exit::isDone);
+            for (RunningCommand follower : followers) {
+                await().atMost(TIMEOUT).until(follower.exit::isDone);
                 assertEquals(1, follower.exit.join());
                 assertTrue(follower.err.toString().contains("it was revoked"), follower.err.toString());
             }
         } finally {
-            for (Running follower : followers) {
+            for (RunningCommand follower : followers) {
                 follower.stop();
             }
         }
     }
 
     @Test
-    void exportThatWasInterruptedGoesOnAfterItsPlace() throws Exception {
+    void interruptedExportResumesFromCursor() throws Exception {
         FabricServer server = cluster.init("m1");
-        String context = DataFolder.operatorFile(cluster.data("m1")).toString();
-        Path place = root.resolve("place");
-        String[] export = {"audit", "--follow", "-o", "json", "--place", place.toString(), "--context", context};
+        String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
+        Path cursorFile = root.resolve("place");
+        String[] export = {"audit", "--follow", "-o", "json", "--place", cursorFile.toString(), "--context", context};
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             submit(server, new Command.ReserveAddress(Address.parse("10.0.7." + (i + 1)), new NodeName("n" + i)));
-            long newest = server.fabric()
+            long lastEntryNumber = server.fabric()
                     .view()
                     .audit()
                     .get(server.fabric().view().audit().size() - 1)
                     .number();
-            Running running = run(export);
+            RunningCommand running = run(export);
             try {
-                await().atMost(PATIENCE)
-                        .until(() ->
-                                Files.exists(place) && Files.readString(place).equals(newest + "\n"));
+                await().atMost(TIMEOUT)
+                        .until(() -> Files.exists(cursorFile)
+                                && Files.readString(cursorFile).equals(lastEntryNumber + "\n"));
             } finally {
                 running.stop();
             }
-            numbers.addAll(running.numbers());
+            numbers.addAll(running.entryNumbers());
         }
 
         assertEquals(LongStream.rangeClosed(1, numbers.size()).boxed().toList(), numbers);
 
-        Files.writeString(place, "nonsense");
+        Files.writeString(cursorFile, "nonsense");
         assertEquals(1, run(export).exit.join());
     }
 
     @Test
-    void chainWithoutItsBeginningIsVerifiedFromWhereItIsKeptOnAndSaysSo() throws Exception {
+    void verifiesTruncatedLogAndReportsFirstEntry() throws Exception {
         FabricServer server = cluster.init("m1");
-        int beyond = 50;
-        List<CompletableFuture<Outcome>> recorded = new ArrayList<>();
-        for (int i = 0; i < Limits.MAX_AUDIT_ENTRIES + beyond; i++) {
-            recorded.add(later(server, new Command.ReleaseNode(NodeId.of(7))));
+        int overflow = 50;
+        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+        for (int i = 0; i < Limits.MAX_AUDIT_ENTRIES + overflow; i++) {
+            outcomes.add(submitAsync(server, new Command.ReleaseNode(NodeId.of(7))));
         }
-        recorded.forEach(CompletableFuture::join);
-        List<AuditEntry> kept = server.fabric().view().audit();
-        assertEquals(Limits.MAX_AUDIT_ENTRIES, kept.size());
-        String context = DataFolder.operatorFile(cluster.data("m1")).toString();
+        outcomes.forEach(CompletableFuture::join);
+        List<AuditEntry> retained = server.fabric().view().audit();
+        assertEquals(Limits.MAX_AUDIT_ENTRIES, retained.size());
+        String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
 
-        // The oldest entry that is kept serves only for its hash.
-        long first = kept.get(0).number() + 1;
-        assertTrue(first > beyond);
+        // The oldest retained entry only supplies the starting hash.
+        long first = retained.get(0).number() + 1;
+        assertTrue(first > overflow);
         assertVerified(first, run("audit", "--verify", "--context", context));
         String export = root.resolve("audit.jsonl").toString();
         assertEquals(
@@ -245,7 +248,7 @@ class AuditFollowTest {
         assertVerified(first, run("audit", "--verify", "--file", export));
     }
 
-    private static void assertVerified(long first, Running command) {
+    private static void assertVerified(long first, RunningCommand command) {
         assertEquals(0, command.exit.join(), command.err.toString());
         String out = command.out.toString();
         assertTrue(out.startsWith("Entries " + first + " to "), out);
@@ -253,12 +256,12 @@ class AuditFollowTest {
     }
 
     private static void submit(FabricServer server, Command command) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
-                .until(() -> later(server, command).join() instanceof Outcome.Accepted);
+                .until(() -> submitAsync(server, command).join() instanceof Outcome.Accepted);
     }
 
-    private static CompletableFuture<Outcome> later(FabricServer server, Command command) {
+    private static CompletableFuture<Outcome> submitAsync(FabricServer server, Command command) {
         return server.fabric()
                 .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
                 .toCompletableFuture();

@@ -14,26 +14,26 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
-/** Captures all that is logged in this process, until it is closed. */
+/** Captures all log output of this process until it is closed. */
 public final class CapturedLog extends Handler implements AutoCloseable {
     private static final int MAX_BYTES = 256 << 20;
 
     private static final Logger ROOT = Logger.getLogger("");
 
     /**
-     * The log levels, which are lower than a manager can have, whose libraries only warn; all other loggers have
-     * {@code INFO}. Jetty and the JDK's HTTP client would show headers if they were made to tell more.
+     * The log levels during capture, which are more verbose than a manager allows. All other loggers use {@code INFO}.
+     * Jetty and the JDK HTTP client would log headers at finer levels.
      */
-    private static final Map<Logger, Level> LOUD = Map.of(
+    private static final Map<Logger, Level> CAPTURE_LEVELS = Map.of(
             Logger.getLogger("io.wgfabric"), Level.ALL,
             Logger.getLogger("io.javalin"), Level.ALL,
             Logger.getLogger("org.eclipse.jetty"), Level.INFO,
             Logger.getLogger("org.jgroups"), Level.ALL);
 
-    private final Formatter messages = new SimpleFormatter();
+    private final Formatter formatter = new SimpleFormatter();
     private final ByteArrayOutputStream text = new ByteArrayOutputStream();
-    private final Map<Logger, Level> before = new HashMap<>();
-    private final Level rootBefore = ROOT.getLevel();
+    private final Map<Logger, Level> previousLevels = new HashMap<>();
+    private final Level previousRootLevel = ROOT.getLevel();
 
     private CapturedLog() {
         setLevel(Level.ALL);
@@ -43,8 +43,8 @@ public final class CapturedLog extends Handler implements AutoCloseable {
         CapturedLog log = new CapturedLog();
         ROOT.addHandler(log);
         ROOT.setLevel(Level.INFO);
-        LOUD.forEach((logger, level) -> {
-            log.before.put(logger, logger.getLevel());
+        CAPTURE_LEVELS.forEach((logger, level) -> {
+            log.previousLevels.put(logger, logger.getLevel());
             logger.setLevel(level);
         });
         return log;
@@ -53,7 +53,7 @@ public final class CapturedLog extends Handler implements AutoCloseable {
     @Override
     public synchronized void publish(LogRecord record) {
         StringWriter line = new StringWriter();
-        line.append(record.getLoggerName()).append(' ').append(messages.formatMessage(record));
+        line.append(record.getLoggerName()).append(' ').append(formatter.formatMessage(record));
         if (record.getParameters() != null) {
             line.append(' ').append(Arrays.toString(record.getParameters()));
         }
@@ -77,7 +77,7 @@ public final class CapturedLog extends Handler implements AutoCloseable {
     @Override
     public void close() {
         ROOT.removeHandler(this);
-        ROOT.setLevel(rootBefore);
-        before.forEach(Logger::setLevel);
+        ROOT.setLevel(previousRootLevel);
+        previousLevels.forEach(Logger::setLevel);
     }
 }

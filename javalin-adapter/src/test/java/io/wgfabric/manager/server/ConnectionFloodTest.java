@@ -30,19 +30,19 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests a manager with the heap that {@code fabric} gives it against strangers who take all connections that they can
- * get, and send on each a request that anybody may send. With 3,072 of them from three addresses a manager had ended
- * for want of memory.
+ * Tests that a manager with the default heap size survives a flood of unauthenticated connections, each of which sends
+ * a request to a public endpoint, without running out of memory.
  */
 @Tag("integration")
 class ConnectionFloodTest {
-    private static final int STRANGERS = 3_072;
+    private static final int FLOOD_CONNECTIONS = 3_072;
     private static final int ADDRESSES = 3;
     private static final int THREADS = 4;
-    private static final byte[] ASK = "GET /healthz HTTP/1.1\r\nHost: m\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] HEALTH_REQUEST =
+            "GET /healthz HTTP/1.1\r\nHost: m\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** The trust of strangers, who believe anybody. */
-    private static final class Anybody implements X509TrustManager {
+    /** A trust manager for the flooding clients that accepts any certificate. */
+    private static final class TrustAllManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
 
@@ -57,45 +57,48 @@ class ConnectionFloodTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void strangersEndNoManagerAndKeepNobodyOut(@TempDir Path root) throws Exception {
-        List<Socket> held = Collections.synchronizedList(new ArrayList<>());
-        ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    void floodNeitherCrashesManagerNorBlocksOperator(@TempDir Path root) throws Exception {
+        List<Socket> openSockets = Collections.synchronizedList(new ArrayList<>());
+        ExecutorService executor = Executors.newFixedThreadPool(THREADS);
         try (ManagerProcess manager = new ManagerProcess(root, "m1", "256m")) {
             manager.init(Map.of());
             SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(null, new TrustManager[] {new Anybody()}, null);
-            List<Future<Boolean>> strangers = new ArrayList<>();
-            for (int i = 0; i < STRANGERS; i++) {
+            context.init(null, new TrustManager[] {new TrustAllManager()}, null);
+            List<Future<Boolean>> floodResults = new ArrayList<>();
+            for (int i = 0; i < FLOOD_CONNECTIONS; i++) {
                 int number = i;
-                strangers.add(threads.submit(() -> ask(context, manager, "127.0.0." + (1 + number % ADDRESSES), held)));
+                floodResults.add(executor.submit(
+                        () -> sendHealthRequest(context, manager, "127.0.0." + (1 + number % ADDRESSES), openSockets)));
             }
-            CompletableFuture<?> all = CompletableFuture.allOf(strangers.stream()
-                    .map(one -> CompletableFuture.runAsync(() -> get(one)))
+            CompletableFuture<?> floodDone = CompletableFuture.allOf(floodResults.stream()
+                    .map(future -> CompletableFuture.runAsync(() -> succeeded(future)))
                     .toArray(CompletableFuture[]::new));
-            List<Long> millis = new ArrayList<>();
-            while (!all.isDone()) {
-                millis.add(askAsOperator(manager));
+            List<Long> latenciesMillis = new ArrayList<>();
+            while (!floodDone.isDone()) {
+                latenciesMillis.add(timeOperatorRequest(manager));
             }
-            millis.add(askAsOperator(manager));
+            latenciesMillis.add(timeOperatorRequest(manager));
 
             assertEquals(
-                    STRANGERS,
-                    strangers.stream().filter(ConnectionFloodTest::get).count(),
+                    FLOOD_CONNECTIONS,
+                    floodResults.stream().filter(ConnectionFloodTest::succeeded).count(),
                     "each was served");
-            Collections.sort(millis);
-            System.out.println("figure: beside " + STRANGERS + " connections of strangers " + millis.size()
-                    + " requests of an operator were answered, median " + millis.get(millis.size() / 2) + " ms, worst "
-                    + millis.get(millis.size() - 1) + " ms");
-            assertTrue(millis.size() > 1);
+            Collections.sort(latenciesMillis);
+            System.out.println(
+                    "figure: beside " + FLOOD_CONNECTIONS + " connections of strangers " + latenciesMillis.size()
+                            + " requests of an operator were answered, median "
+                            + latenciesMillis.get(latenciesMillis.size() / 2) + " ms, worst "
+                            + latenciesMillis.get(latenciesMillis.size() - 1) + " ms");
+            assertTrue(latenciesMillis.size() > 1);
         } finally {
-            threads.shutdownNow();
-            for (Socket socket : held) {
+            executor.shutdownNow();
+            for (Socket socket : openSockets) {
                 socket.close();
             }
         }
     }
 
-    private static boolean get(Future<Boolean> future) {
+    private static boolean succeeded(Future<Boolean> future) {
         try {
             return future.get();
         } catch (Exception e) {
@@ -104,29 +107,31 @@ class ConnectionFloodTest {
     }
 
     /**
-     * Sends an operator's request and returns how long it took, in milliseconds. Each has a new connection, from the
-     * same address as a third of the strangers.
+     * Sends an operator request and returns its latency in milliseconds. Each request uses a new connection, from the
+     * same address as a third of the flood.
      */
-    private static long askAsOperator(ManagerProcess manager) throws IOException {
-        long began = System.nanoTime();
-        JsonNode status = Access.folder(manager.data()).call("GET", "/v1/status", null, JsonNode.class);
+    private static long timeOperatorRequest(ManagerProcess manager) throws IOException {
+        long startNanos = System.nanoTime();
+        JsonNode status = ManagerClients.forDataDirectory(manager.dataDirectory())
+                .call("GET", "/v1/status", null, JsonNode.class);
         assertEquals(
                 "m1", status.path("answeredBy").asString(status.path("self").asString("m1")));
-        return (System.nanoTime() - began) / 1_000_000;
+        return (System.nanoTime() - startNanos) / 1_000_000;
     }
 
-    private static boolean ask(SSLContext context, ManagerProcess manager, String from, List<Socket> held)
+    private static boolean sendHealthRequest(
+            SSLContext context, ManagerProcess manager, String sourceAddress, List<Socket> openSockets)
             throws IOException {
         Socket socket = new Socket();
-        held.add(socket);
+        openSockets.add(socket);
         socket.setSoTimeout(60_000);
-        socket.bind(new InetSocketAddress(InetAddress.getByName(from), 0));
+        socket.bind(new InetSocketAddress(InetAddress.getByName(sourceAddress), 0));
         int port = Integer.parseInt(manager.api().substring(manager.api().lastIndexOf(':') + 1));
         socket.connect(new InetSocketAddress(manager.host(), port), 60_000);
         SSLSocket tls = (SSLSocket) context.getSocketFactory().createSocket(socket, manager.host(), port, true);
-        held.add(tls);
-        tls.getOutputStream().write(ASK);
-        byte[] answer = tls.getInputStream().readNBytes(12);
-        return "HTTP/1.1 200".equals(new String(answer, StandardCharsets.US_ASCII));
+        openSockets.add(tls);
+        tls.getOutputStream().write(HEALTH_REQUEST);
+        byte[] statusLine = tls.getInputStream().readNBytes(12);
+        return "HTTP/1.1 200".equals(new String(statusLine, StandardCharsets.US_ASCII));
     }
 }

@@ -12,33 +12,33 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Queries a manager with the STUN client (RFC 5389) of Debian's package {@code coturn}. */
+/** Tests the STUN server against the client (RFC 5389) in Debian's {@code coturn} package. */
 @Timeout(60)
 @Tag("interop")
 class CoturnClientTest {
     private static final Pattern REFLEXIVE = Pattern.compile("UDP reflexive addr: (\\S+):(\\d+)");
 
     @Test
-    void coturnsClientLearnsItsOwnAddress() throws IOException, InterruptedException {
+    void coturnClientDiscoversReflexiveAddress() throws IOException, InterruptedException {
         String address = "127.0.0.1";
         try (StunServer server = StunServer.start(address, 0)) {
             Process client = new ProcessBuilder(
                             "turnutils_stunclient", "-p", String.valueOf(server.port()), "-L", address, address)
                     .redirectErrorStream(true)
                     .start();
-            String said;
+            String output;
             try {
                 assertTrue(client.waitFor(20, TimeUnit.SECONDS), "the client did not end");
-                said = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+                output = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             } finally {
                 client.destroyForcibly();
             }
-            Matcher reflexive = REFLEXIVE.matcher(said);
+            Matcher reflexive = REFLEXIVE.matcher(output);
 
-            assertTrue(reflexive.find(), said);
-            assertEquals(address, reflexive.group(1), said);
+            assertTrue(reflexive.find(), output);
+            assertEquals(address, reflexive.group(1), output);
             int port = Integer.parseInt(reflexive.group(2));
-            assertTrue(port > 0 && port != server.port(), said);
+            assertTrue(port > 0 && port != server.port(), output);
         }
     }
 }

@@ -53,12 +53,12 @@ class FabricServerTest {
     private TestCluster cluster;
 
     @BeforeEach
-    void prepare() {
+    void setUp() {
         cluster = new TestCluster(root);
     }
 
     @AfterEach
-    void stop() {
+    void tearDown() {
         cluster.close();
     }
 
@@ -67,9 +67,9 @@ class FabricServerTest {
     }
 
     @Test
-    void clusterGrowsToThreeManagersThatAgree() throws Exception {
+    void threeManagersConvergeOnSameState() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
         FabricServer second = cluster.join("m2", token);
         FabricServer third = cluster.join("m3", token);
 
@@ -79,50 +79,53 @@ class FabricServerTest {
         List<List<Address>> addresses =
                 view(second).nodes().stream().map(node -> node.addresses()).toList();
         assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
-        JsonNode status = Access.folder(cluster.data("m3")).call("GET", "/v1/status", null, JsonNode.class);
+        JsonNode status = ManagerClients.forDataDirectory(cluster.dataDirectory("m3"))
+                .call("GET", "/v1/status", null, JsonNode.class);
         assertEquals("m3", status.path("manager").path("name").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
     }
 
     @Test
-    void clusterGoesOnWithoutItsLeaderWhichComesBack() throws Exception {
+    void clusterSurvivesLeaderRestart() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
         FabricServer second = cluster.join("m2", token);
         cluster.join("m3", token);
         await().until(() -> second.fabric().log().status().voters().size() == 3);
         first.close();
 
-        ControlClient client = Access.folder(cluster.data("m2"));
+        ControlClient client = ManagerClients.forDataDirectory(cluster.dataDirectory("m2"));
         JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
-        FabricServer again = cluster.run("m1");
+        FabricServer restarted = cluster.run("m1");
 
-        assertEquals(first.self().id(), again.self().id());
-        await().until(() -> view(again).tokens().stream()
-                .anyMatch(known -> known.id().text().equals(created.path("id").asString())));
-        await().until(() -> view(again).digest().equals(view(second).digest()));
+        assertEquals(first.self().id(), restarted.self().id());
+        await().until(() -> view(restarted).tokens().stream()
+                .anyMatch(replicated ->
+                        replicated.id().text().equals(created.path("id").asString())));
+        await().until(() -> view(restarted).digest().equals(view(second).digest()));
     }
 
     @Test
-    void managerThatComesBackElsewhereTellsSo() throws Exception {
+    void restartedManagerPublishesNewAddress() throws Exception {
         FabricServer server = cluster.init("m1");
         server.close();
-        Settings elsewhere = TestCluster.settings("m1");
+        ServerSettings newSettings = TestCluster.settings("m1");
 
-        try (FabricServer again = FabricServer.run(cluster.data("m1"), elsewhere, TestCluster.environment())) {
-            String api = "127.0.0.1:" + elsewhere.port();
-            await().until(() -> again.self().services() != null
-                    && again.self().services().api().equals(api));
-            assertEquals(elsewhere, FabricServer.settings(cluster.data("m1")));
+        try (FabricServer restarted =
+                FabricServer.run(cluster.dataDirectory("m1"), newSettings, TestCluster.environment())) {
+            String api = "127.0.0.1:" + newSettings.port();
+            await().until(() -> restarted.self().services() != null
+                    && restarted.self().services().api().equals(api));
+            assertEquals(newSettings, FabricServer.settings(cluster.dataDirectory("m1")));
         }
     }
 
     @Test
     void removedManagerStops() throws Exception {
         FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
+        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
 
-        Access.folder(cluster.data("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
+        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
 
         assertTrue(second.awaitStop());
         await().until(() -> first.fabric().log().status().voters().size() == 1);
@@ -130,29 +133,31 @@ class FabricServerTest {
 
     @Test
     @Tag("integration")
-    void managerThatWasCutOffWhenItWasRemovedHearsItFromTheOthersAndStops() throws Exception {
+    void partitionedManagerDetectsRemovalAndStops() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 2);
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
         cluster.join("m2", token);
-        AtomicBoolean cutOff = new AtomicBoolean();
-        LogOpener deaf = place -> LogOpener.jgroups(new LogOpener.Place(
-                place.cluster(),
-                place.epoch(),
-                place.self(),
-                place.bind(),
-                place.advertised(),
-                place.folder(),
-                place.first(),
-                place.managers(),
-                place.tls(),
-                chain -> cutOff.get() ? Optional.empty() : place.speakers().apply(chain),
-                place.admits(),
-                place.sources()));
-        FabricServer third = cluster.join("m3", token, TestCluster.environment(deaf));
-        cutOff.set(true);
+        AtomicBoolean partitioned = new AtomicBoolean();
+        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.jgroups(new ReplicatedLogFactory.LogConfig(
+                config.cluster(),
+                config.epoch(),
+                config.self(),
+                config.bind(),
+                config.advertised(),
+                config.directory(),
+                config.bootstrap(),
+                config.managers(),
+                config.tls(),
+                chain -> partitioned.get()
+                        ? Optional.empty()
+                        : config.identities().apply(chain),
+                config.memberFilter(),
+                config.sourceFilter()));
+        FabricServer third = cluster.join("m3", token, TestCluster.environment(partitionable));
+        partitioned.set(true);
         await().until(() -> third.fabric().log().status().connected().size() == 1);
 
-        Access.folder(cluster.data("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
+        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         assertTrue(third.awaitStop());
         assertEquals(3, third.fabric().view().nodes().size(), "it knows nothing of it by itself");
@@ -160,196 +165,212 @@ class FabricServerTest {
 
     @Test
     @Tag("integration")
-    void removedManagerThatMissedTheEndOfItsVoteStopsOnceTheOthersHaveALeader() throws Exception {
+    void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (FabricServer first =
-                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
-            FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1), staged(logs));
-            FutureTask<Boolean> stop = new FutureTask<>(second::awaitStop);
-            new Thread(stop).start();
+        try (FabricServer first = FabricServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            FabricServer second =
+                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), stagedEnvironment(logs));
+            FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
+            new Thread(stopResult).start();
             logs.get(1).fallBehind();
-            Access.folder(cluster.data("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
+            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+                    .call("DELETE", "/v1/nodes/m2", null, Void.class);
             await().until(() -> first.fabric().log().status().voters().size() == 1);
 
             logs.get(0).loseLeader();
-            assertThrows(TimeoutException.class, () -> stop.get(15, TimeUnit.SECONDS), "its vote may be needed");
+            assertThrows(TimeoutException.class, () -> stopResult.get(15, TimeUnit.SECONDS), "its vote may be needed");
             logs.get(0).restoreQuorum();
 
-            assertTrue(stop.get(30, TimeUnit.SECONDS), "it does not wait for the minute of one that is cut off");
+            assertTrue(stopResult.get(30, TimeUnit.SECONDS), "it does not wait for the minute of one that is cut off");
             assertEquals(1, second.fabric().view().nodes().size(), "it knows that it was removed");
         }
     }
 
-    /** Returns an environment whose logs can be staged, and are added to this list. */
-    private static Environment staged(List<FaultInjectingLog> logs) {
-        return TestCluster.environment(place -> {
-            FaultInjectingLog log = new FaultInjectingLog(LogOpener.jgroups(place));
+    /** Returns an environment that wraps each log in a {@link FaultInjectingLog} and adds it to the given list. */
+    private static ServerEnvironment stagedEnvironment(List<FaultInjectingLog> logs) {
+        return TestCluster.environment(config -> {
+            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
             logs.add(log);
             return log;
         });
     }
 
     @Test
-    void secretsAreForTheOwnerAlone() throws Exception {
+    void secretFilesAreOwnerOnly() throws Exception {
         cluster.init("m1");
 
         for (String secret : List.of("sealing.key", "operator.json", "node/tls.key", "node/wireguard.json", "lock")) {
             assertEquals(
                     "rw-------",
-                    PosixFilePermissions.toString(
-                            Files.getPosixFilePermissions(cluster.data("m1").resolve(secret))),
+                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
+                            cluster.dataDirectory("m1").resolve(secret))),
                     secret);
         }
-        for (String folder : List.of("", "node", "raft")) {
+        for (String directory : List.of("", "node", "raft")) {
             assertEquals(
                     "rwx------",
-                    PosixFilePermissions.toString(
-                            Files.getPosixFilePermissions(cluster.data("m1").resolve(folder))),
-                    folder);
+                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
+                            cluster.dataDirectory("m1").resolve(directory))),
+                    directory);
         }
     }
 
     @Test
-    void refusedTokenLeavesNothingBehind() throws Exception {
+    void rejectedJoinLeavesNoFiles() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 1);
+        String token = TestCluster.issueToken(first, Role.MGMT, 1);
         String altered = token.substring(0, token.length() - 6) + "AAAAAA";
 
-        ControlException refused = assertThrows(ControlException.class, () -> cluster.join("m2", altered));
+        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", altered));
 
-        assertEquals("token-malformed", refused.slug());
-        assertFalse(Files.exists(cluster.data("m2")));
+        assertEquals("token-malformed", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
         assertEquals(1, view(first).nodes().size());
     }
 
     @Test
-    void tokenForPeersIsRefusedBeforeAnythingIsDone() throws Exception {
+    void rejectsPeerTokenForManagerJoin() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.PEER, 1);
+        String token = TestCluster.issueToken(first, Role.PEER, 1);
 
-        ControlException refused = assertThrows(ControlException.class, () -> cluster.join("m2", token));
+        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", token));
 
-        assertEquals("token-wrong-role", refused.slug());
-        assertFalse(Files.exists(cluster.data("m2")));
+        assertEquals("token-wrong-role", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
     }
 
     @Test
-    void takenPortIsFoundBeforeAnythingIsWritten() throws Exception {
-        Settings settings = TestCluster.settings("m1");
-        try (ServerSocket taken = new ServerSocket(settings.port(), 1, InetAddress.getLoopbackAddress())) {
-            IOException refused = assertThrows(
+    void detectsPortConflictBeforeWritingFiles() throws Exception {
+        ServerSettings settings = TestCluster.settings("m1");
+        try (ServerSocket occupied = new ServerSocket(settings.port(), 1, InetAddress.getLoopbackAddress())) {
+            IOException error = assertThrows(
                     IOException.class,
                     () -> FabricServer.init(
-                            cluster.data("m1"), settings, TestCluster.pools(), TestCluster.environment()));
+                            cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
 
-            assertTrue(String.valueOf(refused.getMessage()).contains("TCP port " + taken.getLocalPort()));
+            assertTrue(String.valueOf(error.getMessage()).contains("TCP port " + occupied.getLocalPort()));
         }
-        assertFalse(Files.exists(cluster.data("m1")));
+        assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
 
     @Test
-    void folderOfAManagerIsNotTakenForAnother() throws Exception {
+    void initRejectsExistingDataDirectory() throws Exception {
         cluster.init("m1").close();
 
-        IOException refused = assertThrows(IOException.class, () -> cluster.init("m1"));
+        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains("fabric server run"));
-        assertTrue(Files.exists(cluster.data("m1").resolve("settings.json")));
+        assertTrue(String.valueOf(error.getMessage()).contains("fabric server run"));
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
     }
 
-    /** Makes the folder that an init leaves if it is killed before its end. */
-    private void unfinishedInit(String name) throws Exception {
+    /** Creates the data directory that an init leaves behind if it is killed before finishing. */
+    private void simulateInterruptedInit(String name) throws Exception {
         cluster.init(name).close();
-        for (String late : List.of("settings.json", "operator.json", "managers.json")) {
-            Files.deleteIfExists(cluster.data(name).resolve(late));
+        for (String fileName : List.of("settings.json", "operator.json", "managers.json")) {
+            Files.deleteIfExists(cluster.dataDirectory(name).resolve(fileName));
         }
     }
 
     @Test
-    void initThatWasKilledIsBegunAgain() throws Exception {
-        unfinishedInit("m1");
-        String before = Files.readString(cluster.data("m1").resolve("node/node.json"));
+    void interruptedInitCanBeRetried() throws Exception {
+        simulateInterruptedInit("m1");
+        String oldIdentity = Files.readString(cluster.dataDirectory("m1").resolve("node/node.json"));
 
-        FabricServer again = cluster.init("m1");
+        FabricServer restarted = cluster.init("m1");
 
-        assertEquals(1, view(again).nodes().size());
-        assertNotEquals(before, Files.readString(cluster.data("m1").resolve("node/node.json")));
+        assertEquals(1, view(restarted).nodes().size());
+        assertNotEquals(
+                oldIdentity, Files.readString(cluster.dataDirectory("m1").resolve("node/node.json")));
     }
 
     @Test
-    void managerThatLostItsSettingsIsNotOverwritten() throws Exception {
+    void initDoesNotOverwriteManagerWithMissingSettings() throws Exception {
         cluster.init("m1").close();
-        Path data = cluster.data("m1");
-        Files.delete(data.resolve("settings.json"));
-        Files.writeString(data.resolve("managers.json"), "{}");
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.delete(dataDirectory.resolve("settings.json"));
+        Files.writeString(dataDirectory.resolve("managers.json"), "{}");
 
-        IOException refused = assertThrows(IOException.class, () -> cluster.init("m1"));
+        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains("settings.json is missing"));
-        assertTrue(Files.exists(data.resolve("raft")));
-        assertTrue(Files.exists(data.resolve("node/node.json")));
+        assertTrue(String.valueOf(error.getMessage()).contains("settings.json is missing"));
+        assertTrue(Files.exists(dataDirectory.resolve("raft")));
+        assertTrue(Files.exists(dataDirectory.resolve("node/node.json")));
     }
 
     @Test
-    void unansweredJoinIsKept() throws Exception {
-        Path node = Files.createDirectories(cluster.data("m1").resolve("node"));
+    void preservesPendingJoin() throws Exception {
+        Path node = Files.createDirectories(cluster.dataDirectory("m1").resolve("node"));
         Files.writeString(node.resolve("joining.json"), "{}");
 
-        try (DataFolder folder = DataFolder.create(cluster.data("m1"))) {
-            assertFalse(folder.node().hasJoined());
+        try (DataDirectory directory = DataDirectory.create(cluster.dataDirectory("m1"))) {
+            assertFalse(directory.nodeStore().hasJoined());
         }
         assertTrue(Files.exists(node.resolve("joining.json")));
     }
 
     @Test
-    void managerWhoseReplicaStopsStopsAndSaysWhy() throws Exception {
+    void stopsAndReportsCauseWhenReplicaHalts() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (FabricServer server =
-                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
+        try (FabricServer server = FabricServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
             logs.get(0).halt(new IOException("no space left"));
 
             assertFalse(server.awaitStop());
             assertEquals(
-                    "no space left", Objects.requireNonNull(server.haltedBy()).getMessage());
+                    "no space left", Objects.requireNonNull(server.haltCause()).getMessage());
         }
-        assertTrue(Files.exists(cluster.data("m1").resolve("settings.json")));
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
     }
 
     @Test
-    void withoutAMajority_aWriteIsRefusedInOneLine_andAReadIsMarked() throws Exception {
+    void rejectsWritesAndMarksReadsStaleWithoutQuorum() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (FabricServer server =
-                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
+        try (FabricServer server = FabricServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
             logs.get(0).loseQuorum("no majority of the managers answers");
-            for (String[] read :
+            for (String[] readCommand :
                     new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
                 StringWriter warning = new StringWriter();
-                assertEquals(0, command(warning, read));
+                assertEquals(0, runCli(warning, readCommand));
                 assertTrue(warning.toString().startsWith("fabric: stale: "), warning.toString());
                 assertEquals(1, warning.toString().lines().count());
             }
             StringWriter err = new StringWriter();
-            long asked = System.nanoTime();
+            long startNanos = System.nanoTime();
 
-            assertEquals(1, command(err, "token", "create", "--role", "peer"));
+            assertEquals(1, runCli(err, "token", "create", "--role", "peer"));
             assertEquals(
                     "fabric: no majority of the managers answers; if they are lost for good: fabric server recover",
                     err.toString().strip());
-            assertTrue(System.nanoTime() - asked < Duration.ofSeconds(5).toNanos(), "the write was retried for 6 s");
+            assertTrue(
+                    System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(), "the write was retried for 6 s");
             assertEquals("m1", server.settings().name());
         }
     }
 
     @Test
-    void aJoinWaitsUntilTheManagersHaveALeaderAgain() throws Exception {
+    void joinWaitsForLeader() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (FabricServer server =
-                FabricServer.init(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.pools(), staged(logs))) {
-            String token = TestCluster.token(server, Role.PEER, 1);
+        try (FabricServer server = FabricServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            String token = TestCluster.issueToken(server, Role.PEER, 1);
             FaultInjectingLog log = logs.get(0);
             log.loseQuorum("no majority of the managers answers");
             CompletableFuture<TestPeer> joining =
-                    CompletableFuture.supplyAsync(() -> joined(cluster.data("p1"), token));
+                    CompletableFuture.supplyAsync(() -> joinPeer(cluster.dataDirectory("p1"), token));
             await().until(() -> log.rejectionCount() > 2);
             log.restoreQuorum();
 
@@ -360,36 +381,37 @@ class FabricServerTest {
         }
     }
 
-    private static TestPeer joined(Path folder, String token) {
+    private static TestPeer joinPeer(Path directory, String token) {
         try {
-            return TestPeer.join(folder, token);
+            return TestPeer.join(directory, token);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private int command(StringWriter err, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--data", cluster.data("m1").toString()));
+    private int runCli(StringWriter err, String... arguments) {
+        List<String> allArguments = new ArrayList<>(List.of(arguments));
+        allArguments.addAll(List.of("--data", cluster.dataDirectory("m1").toString()));
         return FabricCommand.commandLine()
                 .setOut(new PrintWriter(new StringWriter(), true))
                 .setErr(new PrintWriter(err, true))
-                .execute(all.toArray(String[]::new));
+                .execute(allArguments.toArray(String[]::new));
     }
 
     @Test
-    void folderInUseIsRefused() throws Exception {
+    void rejectsDataDirectoryInUse() throws Exception {
         cluster.init("m1");
 
-        IOException refused = assertThrows(
+        IOException error = assertThrows(
                 IOException.class,
-                () -> FabricServer.run(cluster.data("m1"), TestCluster.settings("m1"), TestCluster.environment()));
+                () -> FabricServer.run(
+                        cluster.dataDirectory("m1"), TestCluster.settings("m1"), TestCluster.environment()));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains("in use"));
+        assertTrue(String.valueOf(error.getMessage()).contains("in use"));
     }
 
     @Test
-    void folderThatCannotBeMadeIsRefused() throws Exception {
+    void failsIfDataDirectoryCannotBeCreated() throws Exception {
         Path file = Files.writeString(root.resolve("file"), "in the way");
 
         assertThrows(
@@ -402,30 +424,34 @@ class FabricServerTest {
     }
 
     @Test
-    void failureMidwayLeavesNothingBehind() throws Exception {
-        Path data = cluster.data("m1");
-        Files.createDirectory(data);
-        Files.writeString(data.resolve("mine.txt"), "not the manager's");
+    void failedInitRemovesOnlyItsOwnFiles() throws Exception {
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.createDirectory(dataDirectory);
+        Files.writeString(dataDirectory.resolve("mine.txt"), "not the manager's");
 
         assertThrows(
                 IllegalStateException.class,
                 () -> FabricServer.init(
-                        data, TestCluster.settings("m1"), TestCluster.pools(), TestCluster.environment(place -> {
+                        dataDirectory,
+                        TestCluster.settings("m1"),
+                        TestCluster.pools(),
+                        TestCluster.environment(config -> {
                             throw new IllegalStateException("no log today");
                         })));
 
-        try (Stream<Path> left = Files.list(data)) {
-            assertEquals(List.of(data.resolve("mine.txt")), left.toList());
+        try (Stream<Path> remaining = Files.list(dataDirectory)) {
+            assertEquals(List.of(dataDirectory.resolve("mine.txt")), remaining.toList());
         }
     }
 
     @Test
-    void managerKeepsTheNameThatItJoinedWith() throws Exception {
+    void rejectsNameChangeOnRestart() throws Exception {
         cluster.init("m1").close();
 
         assertThrows(
                 IOException.class,
-                () -> FabricServer.run(cluster.data("m1"), TestCluster.settings("m9"), TestCluster.environment()));
-        assertEquals("m1", FabricServer.settings(cluster.data("m1")).name());
+                () -> FabricServer.run(
+                        cluster.dataDirectory("m1"), TestCluster.settings("m9"), TestCluster.environment()));
+        assertEquals("m1", FabricServer.settings(cluster.dataDirectory("m1")).name());
     }
 }

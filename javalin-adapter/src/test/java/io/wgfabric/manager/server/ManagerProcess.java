@@ -17,25 +17,29 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager as a process of its own, without a tunnel, which can be ended like by {@code kill -9}. It has a loopback
- * address of its own (Linux answers at all of 127.0.0.0/8), so that ports which a manager has by default are free.
+ * Runs a manager without a tunnel in a separate process, so that tests can kill it. Each instance has its own loopback
+ * address (Linux routes all of 127.0.0.0/8), so the default ports are free.
  */
 final class ManagerProcess implements AutoCloseable {
-    /** The longest start: a JVM needs long on a machine with two busy cores. */
-    private static final Duration START_LIMIT = Duration.ofMinutes(3);
+    /** The startup timeout, which allows for a slow JVM start on a busy two-core machine. */
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
     private final Path root;
     private final String heap;
-    private final Settings settings;
+    private final ServerSettings settings;
     private final String host;
     private @Nullable Process process;
-    private int starts;
+    private int startCount;
 
     ManagerProcess(Path root, String name) {
         this(root, name, "128m");
     }
 
-    /** @param heap the largest heap, as {@code -Xmx} takes it */
+    /**
+     * Creates a manager process without starting it.
+     *
+     * @param heap the maximum heap size, in {@code -Xmx} syntax
+     */
     ManagerProcess(Path root, String name, String heap) {
         this.root = root;
         this.heap = heap;
@@ -56,45 +60,45 @@ final class ManagerProcess implements AutoCloseable {
         return host + ":" + settings.port();
     }
 
-    Path data() {
+    Path dataDirectory() {
         return root.resolve(name());
     }
 
-    private Path log() {
-        return root.resolve(name() + "-" + starts + ".log");
+    private Path logFile() {
+        return root.resolve(name() + "-" + startCount + ".log");
     }
 
     void init(Map<String, String> environment) throws IOException {
         start(environment, "operator.json", "init");
     }
 
-    /** Joins a cluster. The token is in the environment, since the list of processes does not show that. */
+    /** Joins a cluster. The token is passed in the environment, which the process list does not show. */
     void join(String token, Map<String, String> environment) throws IOException {
-        Map<String, String> more = new HashMap<>(environment);
-        more.put("FABRIC_TOKEN", token);
-        start(more, "has joined cluster", "join");
+        Map<String, String> withToken = new HashMap<>(environment);
+        withToken.put("FABRIC_TOKEN", token);
+        start(withToken, "has joined cluster", "join");
     }
 
     void run() throws IOException {
         run(Map.of(), "serves again");
     }
 
-    /** Starts it again, and returns once it has printed the awaited text. */
-    void run(Map<String, String> environment, String awaited, String... options) throws IOException {
-        start(environment, awaited, "run", options);
+    /** Restarts the manager and waits until it prints the expected text. */
+    void run(Map<String, String> environment, String expectedOutput, String... options) throws IOException {
+        start(environment, expectedOutput, "run", options);
     }
 
-    /** Waits until it has printed this text. */
-    void awaitPrinted(String text) {
-        await().atMost(START_LIMIT)
+    /** Waits until the process prints the given text. */
+    void awaitOutput(String text) {
+        await().atMost(START_TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> Files.readString(log()).contains(text));
+                .until(() -> Files.readString(logFile()).contains(text));
     }
 
-    /** Starts the process, and returns once it has printed that it is ready. */
-    private void start(Map<String, String> environment, String ready, String verb, String... options)
+    /** Starts the process and waits until it prints the readiness text. */
+    private void start(Map<String, String> environment, String readyText, String subcommand, String... options)
             throws IOException {
-        starts++;
+        startCount++;
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
@@ -106,10 +110,10 @@ final class ManagerProcess implements AutoCloseable {
                 System.getProperty("java.class.path"),
                 Start.class.getName(),
                 "server",
-                verb,
+                subcommand,
                 "--data",
-                data().toString()));
-        if (!verb.equals("run")) {
+                dataDirectory().toString()));
+        if (!subcommand.equals("run")) {
             command.addAll(List.of(
                     "--no-tunnel",
                     "--name=" + settings.name(),
@@ -121,48 +125,48 @@ final class ManagerProcess implements AutoCloseable {
                     "--spare-port=" + settings.sparePort()));
         }
         command.addAll(List.of(options));
-        File log = log().toFile();
+        File log = logFile().toFile();
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log);
         builder.environment().putAll(environment);
         Process started = builder.start();
         process = started;
-        await().atMost(START_LIMIT)
+        await().atMost(START_TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> !started.isAlive() || Files.readString(log()).contains(ready));
+                .until(() -> !started.isAlive() || Files.readString(logFile()).contains(readyText));
         if (!started.isAlive()) {
-            throw new IOException(name() + " has ended: " + Files.readString(log()));
+            throw new IOException(name() + " has ended: " + Files.readString(logFile()));
         }
     }
 
-    /** Returns the command line as the list of processes shows it to everyone. */
+    /** Returns the command line, which the process list shows to all users. */
     String commandLine() throws IOException {
-        return shown("cmdline");
+        return readProcFile("cmdline");
     }
 
-    /** Returns the environment, which only its own user may read. */
+    /** Returns the process environment, which only its owner can read. */
     String environment() throws IOException {
-        return shown("environ");
+        return readProcFile("environ");
     }
 
-    private String shown(String what) throws IOException {
+    private String readProcFile(String fileName) throws IOException {
         Process running = process;
         return running == null
                 ? ""
-                : Files.readString(Path.of("/proc", Long.toString(running.pid()), what))
+                : Files.readString(Path.of("/proc", Long.toString(running.pid()), fileName))
                         .replace('\0', ' ');
     }
 
-    /** Returns all that it has printed. */
-    String printed() throws IOException {
-        StringBuilder all = new StringBuilder();
-        for (int i = 1; i <= starts; i++) {
-            all.append(Files.readString(root.resolve(name() + "-" + i + ".log")));
+    /** Returns the combined output of all runs. */
+    String output() throws IOException {
+        StringBuilder output = new StringBuilder();
+        for (int i = 1; i <= startCount; i++) {
+            output.append(Files.readString(root.resolve(name() + "-" + i + ".log")));
         }
-        return all.toString();
+        return output.toString();
     }
 
-    /** Sends it a signal, such as {@code STOP}. */
+    /** Sends a signal, such as {@code STOP}, to the process. */
     void signal(String name) throws IOException, InterruptedException {
         new ProcessBuilder(
                         "sh",
@@ -172,7 +176,7 @@ final class ManagerProcess implements AutoCloseable {
                 .waitFor();
     }
 
-    /** Ends the process like {@code kill -9}. */
+    /** Kills the process with SIGKILL. */
     void kill() {
         Process running = process;
         if (running != null && running.isAlive()) {

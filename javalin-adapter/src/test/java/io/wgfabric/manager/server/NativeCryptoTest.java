@@ -38,12 +38,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class NativeCryptoTest {
-    private static final byte[] TEXT = {1, 2, 3};
+    private static final byte[] MESSAGE = {1, 2, 3};
 
     private static final ClusterId CLUSTER = ClusterId.of(7);
 
-    /** The number of nodes with which a full configuration is longer than what a native provider signs. */
-    private static final int MANY = 4_000;
+    /** A node count at which a full netmap exceeds the maximum message size that the native provider can sign. */
+    private static final int NODE_COUNT = 4_000;
 
     @BeforeEach
     void install() {
@@ -52,51 +52,53 @@ class NativeCryptoTest {
         assertTrue(NativeCrypto.install());
     }
 
-    /**
-     * Java's own and the native provider must accept each other's signatures, or a cluster with both would fall apart.
-     */
+    /** The JDK and native providers must accept each other's signatures, or a mixed cluster would break. */
     @Test
-    void whatItSignsJavaVerifiesAndTheOtherWayRound() throws Exception {
-        Provider fast = Security.getProviders()[0];
-        Provider own = Security.getProvider("SunEC");
+    void nativeAndJdkSignaturesInteroperate() throws Exception {
+        Provider nativeProvider = Security.getProviders()[0];
+        Provider jdkProvider = Security.getProvider("SunEC");
         for (String algorithm : Set.of("SHA256withECDSA", "Ed25519")) {
-            KeyPair pair = algorithm.equals("Ed25519") ? KeyPairs.generateEd25519() : KeyPairs.generateP256();
-            assertEquals(fast, Signature.getInstance(algorithm, fast.getName()).getProvider());
-            assertTrue(verify(algorithm, own, pair, sign(algorithm, fast, pair)));
-            assertTrue(verify(algorithm, fast, pair, sign(algorithm, own, pair)));
+            KeyPair keyPair = algorithm.equals("Ed25519") ? KeyPairs.generateEd25519() : KeyPairs.generateP256();
+            assertEquals(
+                    nativeProvider,
+                    Signature.getInstance(algorithm, nativeProvider.getName()).getProvider());
+            assertTrue(verify(algorithm, jdkProvider, keyPair, sign(algorithm, nativeProvider, keyPair)));
+            assertTrue(verify(algorithm, nativeProvider, keyPair, sign(algorithm, jdkProvider, keyPair)));
         }
     }
 
     @Test
-    void aConfigurationOfThousandsIsSignedAndVerified() {
+    void signsAndVerifiesLargeNetmap() {
         Instant now = Instant.now();
-        CertificateAuthority authority = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
-        KeyPair pair = KeyPairs.generateEd25519();
+        CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), now);
+        KeyPair keyPair = KeyPairs.generateEd25519();
         NetmapSigner signer = new NetmapSigner(
-                pair.getPrivate(),
-                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), now),
-                authority.certificate());
+                keyPair.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, keyPair.getPublic(), now), ca.certificate());
         Netmap netmap = new Netmap(
                 CLUSTER,
                 1,
                 new Revision(1),
                 Netmap.DEFAULT_MTU,
                 List.of(Prefix.parse("100.64.0.0/16")),
-                IntStream.range(0, MANY).mapToObj(NativeCryptoTest::member).toList());
+                IntStream.range(0, NODE_COUNT)
+                        .mapToObj(NativeCryptoTest::member)
+                        .toList());
 
         String signed = signer.sign(netmap);
 
         assertTrue(signed.length() > 1 << 20, signed.length() + " characters");
         NetmapVerifier verifier =
-                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), InstantSource.system());
+                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system());
         assertEquals(netmap, verifier.verify(signed));
 
-        Netmap first = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());
-        String delta = signer.sign(NetmapDelta.between(DigestedNetmap.of(first), DigestedNetmap.of(netmap)))
+        Netmap empty = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());
+        String delta = signer.sign(NetmapDelta.between(DigestedNetmap.of(empty), DigestedNetmap.of(netmap)))
                 .line();
         assertTrue(delta.length() > 1 << 20, delta.length() + " characters");
-        VerifiedNetmap had = verifier.verify(new SignedNetmap(signer.sign(first), List.of()), 0);
-        assertEquals(MANY, verifier.applyDelta(had, delta, 0).netmap().members().size());
+        VerifiedNetmap base = verifier.verify(new SignedNetmap(signer.sign(empty), List.of()), 0);
+        assertEquals(
+                NODE_COUNT,
+                verifier.applyDelta(base, delta, 0).netmap().members().size());
     }
 
     private static Netmap.Member member(int number) {
@@ -117,17 +119,18 @@ class NativeCryptoTest {
                 ByteBuffer.allocate(PublicKey.BYTES).putInt(number + 1).array());
     }
 
-    private static byte[] sign(String algorithm, Provider provider, KeyPair pair) throws Exception {
+    private static byte[] sign(String algorithm, Provider provider, KeyPair keyPair) throws Exception {
         Signature signature = Signature.getInstance(algorithm, provider);
-        signature.initSign(pair.getPrivate());
-        signature.update(TEXT);
+        signature.initSign(keyPair.getPrivate());
+        signature.update(MESSAGE);
         return signature.sign();
     }
 
-    private static boolean verify(String algorithm, Provider provider, KeyPair pair, byte[] signed) throws Exception {
+    private static boolean verify(String algorithm, Provider provider, KeyPair keyPair, byte[] signed)
+            throws Exception {
         Signature signature = Signature.getInstance(algorithm, provider);
-        signature.initVerify(pair.getPublic());
-        signature.update(TEXT);
+        signature.initVerify(keyPair.getPublic());
+        signature.update(MESSAGE);
         return signature.verify(signed);
     }
 }

@@ -37,10 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/**
- * Tests where the sealing key is stored, how it is locked, and how it changes while managers run, are away, or are
- * killed.
- */
+/** Tests storage, passphrase protection and rotation of the sealing key with running, offline and crashed managers. */
 @Timeout(180)
 @Tag("integration")
 class SealingKeyTest {
@@ -52,37 +49,38 @@ class SealingKeyTest {
     private TestCluster cluster;
 
     @BeforeEach
-    void prepare() {
+    void setUp() {
         cluster = new TestCluster(root);
     }
 
     @AfterEach
-    void stop() {
+    void tearDown() {
         cluster.close();
     }
 
-    private static Environment with(@Nullable String passphrase) {
+    private static ServerEnvironment withPassphrase(@Nullable String passphrase) {
         return TestCluster.environment()
-                .withPassphrase(needed -> passphrase == null ? null : passphrase.getBytes(StandardCharsets.UTF_8));
+                .withPassphrase(required -> passphrase == null ? null : passphrase.getBytes(StandardCharsets.UTF_8));
     }
 
     private Path keyFile(String name) {
-        return cluster.data(name).resolve("sealing.key");
+        return cluster.dataDirectory(name).resolve("sealing.key");
     }
 
-    private byte[] keyOf(String name) throws IOException {
-        return SealingKeyFile.open(keyFile(name), Passphrase.NONE).sealingKey();
+    private byte[] readKey(String name) throws IOException {
+        return SealingKeyFile.open(keyFile(name), PassphraseProvider.NONE).sealingKey();
     }
 
     private void rotate() throws IOException {
-        Access.folder(cluster.data("m1")).call("POST", "/v1/sealing-key/rotate", null, Void.class);
+        ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
     private static FabricView view(FabricServer server) {
         return server.fabric().view();
     }
 
-    private static void awaitKeys(FabricServer server, int managers) {
+    private static void awaitManagerKeys(FabricServer server, int managers) {
         await().until(() -> view(server).nodes().stream()
                         .filter(node -> {
                             ManagerServices services = node.services();
@@ -92,21 +90,21 @@ class SealingKeyTest {
                 == managers);
     }
 
-    /** Returns whether the key in a manager's file opens all secrets as they are sealed now. */
-    private boolean isCurrent(String name, FabricServer server) throws IOException {
-        return SealingKeyRotation.unsealsAll(view(server), keyOf(name));
+    /** Returns whether the key in a manager's file unseals all current secrets. */
+    private boolean hasCurrentKey(String name, FabricServer server) throws IOException {
+        return SealingKeyRotation.unsealsAll(view(server), readKey(name));
     }
 
     @Test
-    void repeatOfARotationGetsItsFirstAnswerAndMakesNoOtherKey() throws Exception {
+    void retriedRotationIsIdempotent() throws Exception {
         FabricServer first = cluster.init("m1");
-        awaitKeys(first, 1);
-        ControlClient client = Access.folder(cluster.data("m1"));
+        awaitManagerKeys(first, 1);
+        ControlClient client = ManagerClients.forDataDirectory(cluster.dataDirectory("m1"));
         String path = "/v1/sealing-key/rotate";
-        String answer = client.call("POST", path, null, String.class, "once");
-        await().until(() -> isCurrent("m1", first));
+        String response = client.call("POST", path, null, String.class, "once");
+        await().until(() -> hasCurrentKey("m1", first));
 
-        assertEquals(answer, client.call("POST", path, null, String.class, "once"));
+        assertEquals(response, client.call("POST", path, null, String.class, "once"));
         assertEquals(2, view(first).sealingKeyState().generation());
         client.call("POST", "/v1/tokens", Map.of("role", "peer"), String.class, "another");
         ControlException reused =
@@ -117,42 +115,44 @@ class SealingKeyTest {
     }
 
     @Test
-    void rotationReachesWhoRunsWhoWasAwayAndWhoJoinsLaterButNotWhoWasRemoved() throws Exception {
+    void rotationReachesAllManagersExceptRemovedOnes() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 4);
+        String token = TestCluster.issueToken(first, Role.MGMT, 4);
         cluster.join("m2", token);
-        FabricServer away = cluster.join("m3", token);
+        FabricServer offline = cluster.join("m3", token);
         FabricServer removed = cluster.join("m4", token);
-        awaitKeys(first, 4);
-        Access.folder(cluster.data("m1")).call("DELETE", "/v1/nodes/m4", null, Void.class);
+        awaitManagerKeys(first, 4);
+        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m4", null, Void.class);
         assertTrue(removed.awaitStop());
-        byte[] before = keyOf("m1");
-        assertArrayEquals(before, keyOf("m4"));
+        byte[] before = readKey("m1");
+        assertArrayEquals(before, readKey("m4"));
         await().until(() -> first.fabric().log().status().voters().size() == 3);
-        away.close();
+        offline.close();
 
         rotate();
 
         assertEquals(2, view(first).sealingKeyState().generation());
         assertEquals(3, view(first).sealingKeyState().wrapped().size());
         assertFalse(SealingKeyRotation.unsealsAll(view(first), before));
-        await().until(() -> isCurrent("m1", first) && isCurrent("m2", first));
-        // The removed manager still has its old file, but nothing in it opens a copy of the state.
-        SealingKeyFile old = SealingKeyFile.open(keyFile("m4"), Passphrase.NONE);
-        assertFalse(SealingKeyRotation.unsealsAll(view(first), old.sealingKey()));
-        assertFalse(view(first).sealingKeyState().wrapped().values().stream().anyMatch(wrapped -> opens(old, wrapped)));
+        await().until(() -> hasCurrentKey("m1", first) && hasCurrentKey("m2", first));
+        // The removed manager still has its old key file, but it cannot unseal a copy of the state.
+        SealingKeyFile oldKeyFile = SealingKeyFile.open(keyFile("m4"), PassphraseProvider.NONE);
+        assertFalse(SealingKeyRotation.unsealsAll(view(first), oldKeyFile.sealingKey()));
+        assertFalse(view(first).sealingKeyState().wrapped().values().stream()
+                .anyMatch(wrapped -> canUnwrap(oldKeyFile, wrapped)));
 
-        FabricServer back = cluster.run("m3");
-        await().until(() -> isCurrent("m3", back));
-        FabricServer later = cluster.join("m5", TestCluster.token(first, Role.MGMT, 1));
-        assertTrue(isCurrent("m5", later));
-        awaitKeys(first, 4);
+        FabricServer restarted = cluster.run("m3");
+        await().until(() -> hasCurrentKey("m3", restarted));
+        FabricServer lateJoiner = cluster.join("m5", TestCluster.issueToken(first, Role.MGMT, 1));
+        assertTrue(hasCurrentKey("m5", lateJoiner));
+        awaitManagerKeys(first, 4);
         rotate();
-        await().until(() -> isCurrent("m5", later) && isCurrent("m3", back) && isCurrent("m1", first));
-        assertEquals(3, view(later).sealingKeyState().generation());
+        await().until(() ->
+                hasCurrentKey("m5", lateJoiner) && hasCurrentKey("m3", restarted) && hasCurrentKey("m1", first));
+        assertEquals(3, view(lateJoiner).sealingKeyState().generation());
     }
 
-    private static boolean opens(SealingKeyFile file, Bytes wrapped) {
+    private static boolean canUnwrap(SealingKeyFile file, Bytes wrapped) {
         try {
             file.managerKey().unwrap("any", wrapped);
             return true;
@@ -162,208 +162,229 @@ class SealingKeyTest {
     }
 
     @Test
-    void managerKilledAtAnyStepOfARotationStartsWithTheNewKey() throws Exception {
+    void recoversNewKeyAfterCrashAtAnyStep() throws Exception {
         FabricServer server = cluster.init("m1");
         byte[] before = Files.readAllBytes(keyFile("m1"));
         rotate();
-        await().until(() -> isCurrent("m1", server));
-        // After a snapshot the wrapped keys are read from that.
+        await().until(() -> hasCurrentKey("m1", server));
+        // Take a snapshot, so that the wrapped keys are restored from it.
         server.fabric().log().snapshot().toCompletableFuture().join();
         server.close();
         byte[] after = Files.readAllBytes(keyFile("m1"));
-        Path beside = keyFile("m1").resolveSibling("sealing.key.new");
+        Path tempFile = keyFile("m1").resolveSibling("sealing.key.new");
 
-        // The manager is killed before the new file was begun, while it was half written, when it was complete, and
-        // after the rename.
-        List<byte @Nullable []> halves = new ArrayList<>();
-        halves.add(null);
-        halves.add(new byte[0]);
-        halves.add(java.util.Arrays.copyOf(after, after.length / 2));
-        halves.add(after);
-        for (byte[] half : halves) {
+        // Simulate a crash before the temporary file exists, while it is partly written, once it is complete, and after
+        // the rename.
+        List<byte @Nullable []> tempContents = new ArrayList<>();
+        tempContents.add(null);
+        tempContents.add(new byte[0]);
+        tempContents.add(java.util.Arrays.copyOf(after, after.length / 2));
+        tempContents.add(after);
+        for (byte[] tempContent : tempContents) {
             Files.write(keyFile("m1"), before);
-            if (half != null) {
-                Files.write(beside, half);
+            if (tempContent != null) {
+                Files.write(tempFile, tempContent);
             }
-            try (FabricServer again = cluster.run("m1")) {
-                assertTrue(isCurrent("m1", again));
-                assertFalse(TestCluster.token(again, Role.PEER, 1).isEmpty());
+            try (FabricServer restarted = cluster.run("m1")) {
+                assertTrue(hasCurrentKey("m1", restarted));
+                assertFalse(TestCluster.issueToken(restarted, Role.PEER, 1).isEmpty());
             }
-            assertFalse(Files.exists(beside));
+            assertFalse(Files.exists(tempFile));
         }
         Files.write(keyFile("m1"), after);
-        try (FabricServer again = cluster.run("m1")) {
-            assertTrue(isCurrent("m1", again));
+        try (FabricServer restarted = cluster.run("m1")) {
+            assertTrue(hasCurrentKey("m1", restarted));
         }
     }
 
     @Test
-    void keyMayLieElsewhere() throws Exception {
-        Path elsewhere = Files.createDirectory(root.resolve("usb")).resolve("the.key");
-        Settings settings = TestCluster.settings("m1").withSealingKey(elsewhere);
-        FabricServer.init(cluster.data("m1"), settings, TestCluster.pools(), TestCluster.environment())
+    void supportsKeyFileOutsideDataDirectory() throws Exception {
+        Path customPath = Files.createDirectory(root.resolve("usb")).resolve("the.key");
+        ServerSettings settings = TestCluster.settings("m1").withSealingKey(customPath);
+        FabricServer.init(cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment())
                 .close();
         assertFalse(Files.exists(keyFile("m1")));
-        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(elsewhere)));
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(customPath)));
 
         cluster.run("m1").close();
-        Path moved = Files.move(elsewhere, root.resolve("moved.key"));
+        Path moved = Files.move(customPath, root.resolve("moved.key"));
         IOException missing = assertThrows(IOException.class, () -> cluster.run("m1"));
         assertTrue(String.valueOf(missing.getMessage()).contains("--sealing-key"), missing.getMessage());
-        FabricServer.run(cluster.data("m1"), settings.withSealingKey(moved), TestCluster.environment())
+        FabricServer.run(cluster.dataDirectory("m1"), settings.withSealingKey(moved), TestCluster.environment())
                 .close();
         cluster.run("m1");
     }
 
     @Test
-    void keyOfAnotherIsNotOverwritten() throws Exception {
-        Path taken = Files.writeString(root.resolve("taken"), "something");
-        Settings settings = TestCluster.settings("m1").withSealingKey(taken);
+    void doesNotOverwriteExistingKeyFile() throws Exception {
+        Path existing = Files.writeString(root.resolve("taken"), "something");
+        ServerSettings settings = TestCluster.settings("m1").withSealingKey(existing);
 
-        IOException refused = assertThrows(
+        IOException error = assertThrows(
                 IOException.class,
-                () -> FabricServer.init(cluster.data("m1"), settings, TestCluster.pools(), TestCluster.environment()));
+                () -> FabricServer.init(
+                        cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains("exists already"), refused.getMessage());
-        assertEquals("something", Files.readString(taken));
-        assertFalse(Files.exists(cluster.data("m1")));
+        assertTrue(String.valueOf(error.getMessage()).contains("exists already"), error.getMessage());
+        assertEquals("something", Files.readString(existing));
+        assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
 
     @Test
-    void keyThatOthersCanReadIsRefused() throws Exception {
+    void rejectsKeyFileWithLoosePermissions() throws Exception {
         cluster.init("m1").close();
         for (String mode : List.of("rw-r-----", "rw----r--", "rw--w----")) {
             Files.setPosixFilePermissions(keyFile("m1"), PosixFilePermissions.fromString(mode));
 
-            IOException refused = assertThrows(IOException.class, () -> cluster.run("m1"));
+            IOException error = assertThrows(IOException.class, () -> cluster.run("m1"));
 
-            assertTrue(String.valueOf(refused.getMessage()).contains("chmod 600"), refused.getMessage());
+            assertTrue(String.valueOf(error.getMessage()).contains("chmod 600"), error.getMessage());
         }
         Files.setPosixFilePermissions(keyFile("m1"), PosixFilePermissions.fromString("r--------"));
         cluster.run("m1");
     }
 
     @Test
-    void refusedJoinLeavesNoKeyBehind() throws Exception {
+    void rejectedJoinLeavesNoKeyFile() throws Exception {
         FabricServer first = cluster.init("m1");
-        String token = TestCluster.token(first, Role.MGMT, 1);
-        Path elsewhere = root.resolve("m2.key");
+        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        Path customPath = root.resolve("m2.key");
 
         assertThrows(
                 ControlException.class,
                 () -> FabricServer.join(
-                        cluster.data("m2"),
-                        TestCluster.settings("m2").withSealingKey(elsewhere),
+                        cluster.dataDirectory("m2"),
+                        TestCluster.settings("m2").withSealingKey(customPath),
                         token.substring(0, token.length() - 6) + "AAAAAA",
                         TestCluster.environment()));
 
-        assertFalse(Files.exists(elsewhere));
-        assertFalse(Files.exists(cluster.data("m2")));
+        assertFalse(Files.exists(customPath));
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
     }
 
     @Test
-    void lockedKeyNeedsItsPassphraseAndStaysLockedThroughARotation() throws Exception {
-        FabricServer first = cluster.init("m1", with("correct horse"));
-        FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1), with("battery staple"));
-        awaitKeys(first, 2);
+    void encryptedKeyFileStaysEncryptedAfterRotation() throws Exception {
+        FabricServer first = cluster.init("m1", withPassphrase("correct horse"));
+        FabricServer second =
+                cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), withPassphrase("battery staple"));
+        awaitManagerKeys(first, 2);
         rotate();
-        byte[] opened = new byte[0];
+        byte[] sealingKey = new byte[0];
         for (String name : List.of("m1", "m2")) {
-            Passphrase passphrase =
-                    with(name.equals("m1") ? "correct horse" : "battery staple").passphrase();
+            PassphraseProvider passphrase = withPassphrase(name.equals("m1") ? "correct horse" : "battery staple")
+                    .passphrase();
             await().until(() -> SealingKeyRotation.unsealsAll(
                     view(first), SealingKeyFile.open(keyFile(name), passphrase).sealingKey()));
-            opened = SealingKeyFile.open(keyFile(name), passphrase).sealingKey();
+            sealingKey = SealingKeyFile.open(keyFile(name), passphrase).sealingKey();
         }
-        assertEquals(Sealer.KEY_BYTES, opened.length);
+        assertEquals(Sealer.KEY_BYTES, sealingKey.length);
         second.close();
         byte[] before = Files.readAllBytes(keyFile("m2"));
 
         IOException missing = assertThrows(IOException.class, () -> cluster.run("m2"));
         assertTrue(String.valueOf(missing.getMessage()).contains("FABRIC_PASSPHRASE"), missing.getMessage());
-        IOException wrong = assertThrows(IOException.class, () -> cluster.run("m2", with("battery stable")));
+        IOException wrong = assertThrows(IOException.class, () -> cluster.run("m2", withPassphrase("battery stable")));
         assertTrue(String.valueOf(wrong.getMessage()).contains("the passphrase is wrong"), wrong.getMessage());
         assertArrayEquals(before, Files.readAllBytes(keyFile("m2")));
-        cluster.run("m2", with("battery staple"));
+        cluster.run("m2", withPassphrase("battery staple"));
     }
 
     @Test
-    void tooShortPassphraseLeavesNothingBehind() {
-        IOException refused = assertThrows(IOException.class, () -> cluster.init("m1", with("short")));
+    void shortPassphraseFailsInitWithoutLeavingFiles() {
+        IOException error = assertThrows(IOException.class, () -> cluster.init("m1", withPassphrase("short")));
 
-        assertTrue(String.valueOf(refused.getMessage()).contains("8 to 1024"), refused.getMessage());
-        assertFalse(Files.exists(cluster.data("m1")));
+        assertTrue(String.valueOf(error.getMessage()).contains("8 to 1024"), error.getMessage());
+        assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
 
-    private record Result(int status, String out, String err) {}
+    private record CliResult(int status, String out, String err) {}
 
-    private static Result fabric(String... arguments) {
+    private static CliResult runCli(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine line = FabricCommand.commandLine();
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        int status = line.execute(arguments);
-        return new Result(status, out.toString(), err.toString());
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        int status = commandLine.execute(arguments);
+        return new CliResult(status, out.toString(), err.toString());
     }
 
     @Test
-    void passphraseIsSetChangedAndRemovedWhileTheManagerIsDown() throws Exception {
+    void setsChangesAndRemovesPassphraseOffline() throws Exception {
         FabricServer server = cluster.init("m1");
-        String data = cluster.data("m1").toString();
-        String one =
+        String data = cluster.dataDirectory("m1").toString();
+        String firstFile =
                 Files.writeString(root.resolve("one"), "first passphrase\n").toString();
-        String two = Files.writeString(root.resolve("two"), "second passphrase").toString();
+        String secondFile =
+                Files.writeString(root.resolve("two"), "second passphrase").toString();
 
-        Result running = fabric("server", "passphrase", "--data", data, "--new-passphrase-file", one);
+        CliResult running = runCli("server", "passphrase", "--data", data, "--new-passphrase-file", firstFile);
         assertEquals(1, running.status());
         assertTrue(running.err().contains("stop it first"), running.err());
         server.close();
-        byte[] key = keyOf("m1");
+        byte[] key = readKey("m1");
 
         assertEquals(
                 0,
-                fabric("server", "passphrase", "--data", data, "--new-passphrase-file", one)
+                runCli("server", "passphrase", "--data", data, "--new-passphrase-file", firstFile)
                         .status());
         byte[] locked = Files.readAllBytes(keyFile("m1"));
-        Result wrong =
-                fabric("server", "passphrase", "--data", data, "--passphrase-file", two, "--new-passphrase-file", two);
+        CliResult wrong = runCli(
+                "server",
+                "passphrase",
+                "--data",
+                data,
+                "--passphrase-file",
+                secondFile,
+                "--new-passphrase-file",
+                secondFile);
         assertEquals(1, wrong.status());
         assertEquals(1, wrong.err().lines().count(), wrong.err());
         assertTrue(wrong.err().contains("the passphrase is wrong"), wrong.err());
         assertArrayEquals(locked, Files.readAllBytes(keyFile("m1")));
         assertEquals(
                 0,
-                fabric("server", "passphrase", "--data", data, "--passphrase-file", one, "--new-passphrase-file", two)
+                runCli(
+                                "server",
+                                "passphrase",
+                                "--data",
+                                data,
+                                "--passphrase-file",
+                                firstFile,
+                                "--new-passphrase-file",
+                                secondFile)
                         .status());
         assertNotEquals(
                 0,
-                fabric("server", "passphrase", "--data", data, "--passphrase-file", one, "--remove")
+                runCli("server", "passphrase", "--data", data, "--passphrase-file", firstFile, "--remove")
                         .status());
         assertEquals(
                 0,
-                fabric("server", "passphrase", "--data", data, "--passphrase-file", two, "--remove")
+                runCli("server", "passphrase", "--data", data, "--passphrase-file", secondFile, "--remove")
                         .status());
-        assertArrayEquals(key, keyOf("m1"));
-        assertEquals(2, fabric("server", "passphrase", "--data", data).status());
+        assertArrayEquals(key, readKey("m1"));
+        assertEquals(2, runCli("server", "passphrase", "--data", data).status());
     }
 
     @Test
-    void rotationIsAskedForOnTheCommandLineByAnAdmin() throws Exception {
+    void rotateCommandRequiresAdmin() throws Exception {
         FabricServer server = cluster.init("m1");
-        String data = cluster.data("m1").toString();
+        String data = cluster.dataDirectory("m1").toString();
 
-        Result done = fabric("server", "rotate-sealing-key", "--data", data);
-        assertEquals(0, done.status(), done.err());
-        assertTrue(done.out().contains("generation 2"), done.out());
-        String status = fabric("status", "--data", data).out();
+        CliResult result = runCli("server", "rotate-sealing-key", "--data", data);
+        assertEquals(0, result.status(), result.err());
+        assertTrue(result.out().contains("generation 2"), result.out());
+        String status = runCli("status", "--data", data).out();
         assertTrue(status.contains("Sealing key   generation 2"), status);
         assertTrue(status.contains("Level         " + FeatureLevels.LATEST + "\n"), status);
 
-        cluster.join("m2", TestCluster.token(server, Role.MGMT, 1));
-        // The second manager has no operator's file, so it asks as itself.
-        Result refused = fabric(
-                "server", "rotate-sealing-key", "--data", cluster.data("m2").toString());
-        assertEquals(1, refused.status());
-        assertTrue(refused.err().contains("may not"), refused.err());
+        cluster.join("m2", TestCluster.issueToken(server, Role.MGMT, 1));
+        // The second manager has no operator file, so the CLI authenticates with the manager's certificate.
+        CliResult error = runCli(
+                "server",
+                "rotate-sealing-key",
+                "--data",
+                cluster.dataDirectory("m2").toString());
+        assertEquals(1, error.status());
+        assertTrue(error.err().contains("may not"), error.err());
     }
 }

@@ -23,37 +23,37 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Checks that no file of a manager but its key file has a secret of the cluster in clear, before and after a rotation.
- */
+/** Checks that only a manager's key file contains a plaintext cluster secret, both before and after a rotation. */
 @Timeout(120)
 class SecretsOnDiskTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private final Canaries secrets = new Canaries();
+    private final SecretScanner scanner = new SecretScanner();
 
     @Test
-    void secretsAreInClearInTheKeyFileAlone() throws Exception {
+    void onlyKeyFileContainsPlaintextSecrets() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.token(first, Role.MGMT, 1));
-            Access.folder(cluster.data("m1"))
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
                     .call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
-            collect(cluster, first, "first ");
+            registerSecrets(cluster, first, "first ");
             snapshot(first, second);
-            assertEquals(Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), found());
+            assertEquals(
+                    Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), findSecrets());
 
-            Access.folder(cluster.data("m1")).call("POST", "/v1/sealing-key/rotate", null, Void.class);
+            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+                    .call("POST", "/v1/sealing-key/rotate", null, Void.class);
             for (String name : List.of("m1", "m2")) {
                 await().until(() -> SealingKeyRotation.unsealsAll(first.fabric().view(), key(cluster, name)));
             }
-            collect(cluster, first, "second ");
+            registerSecrets(cluster, first, "second ");
             Set<String> expected = Set.of("m1/sealing.key: second sealing key", "m2/sealing.key: second sealing key");
-            assertEquals(expected, found());
+            assertEquals(expected, findSecrets());
             snapshot(first, second);
-            assertEquals(expected, found());
+            assertEquals(expected, findSecrets());
         }
     }
 
@@ -64,42 +64,42 @@ class SecretsOnDiskTest {
     }
 
     private static byte[] key(TestCluster cluster, String name) throws IOException {
-        return SealingKeyFile.open(cluster.data(name).resolve("sealing.key"), Passphrase.NONE)
+        return SealingKeyFile.open(cluster.dataDirectory(name).resolve("sealing.key"), PassphraseProvider.NONE)
                 .sealingKey();
     }
 
-    private void collect(TestCluster cluster, FabricServer server, String when) throws IOException {
+    private void registerSecrets(TestCluster cluster, FabricServer server, String prefix) throws IOException {
         byte[] sealingKey = key(cluster, "m1");
-        secrets.plant(when + "sealing key", sealingKey);
+        scanner.register(prefix + "sealing key", sealingKey);
         Sealer sealer = new Sealer(sealingKey);
         server.fabric()
                 .view()
                 .sealedSecrets()
-                .forEach((name, ciphertext) -> secrets.plantSecret(name, sealer.unseal(name, ciphertext)));
-        assertTrue(secrets.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
-        OperatorFile operator = OperatorFile.read(DataFolder.operatorFile(cluster.data("m1")));
-        secrets.plantCredential("operator", operator.credential());
+                .forEach((name, ciphertext) -> scanner.registerClusterSecret(name, sealer.unseal(name, ciphertext)));
+        assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
+        OperatorFile operator = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
+        scanner.registerCredential("operator", operator.credential());
     }
 
-    /** Returns which files have which secrets. The operator's own file is his, and has his credential. */
-    private Set<String> found() throws IOException {
-        Set<String> found = secrets.below(root);
-        assertTrue(found.remove("m1/operator.json: operator"), found.toString());
-        return found;
+    /** Returns the secrets found in each file, except for the operator's credential in the operator file. */
+    private Set<String> findSecrets() throws IOException {
+        Set<String> findings = scanner.scanDirectory(root);
+        assertTrue(findings.remove("m1/operator.json: operator"), findings.toString());
+        return findings;
     }
 
-    /** This shows that a search which finds nothing means something. */
+    /** A positive control, which shows that an empty scan result is meaningful. */
     @Test
-    void searchFindsEveryForm() {
+    void scannerFindsEveryEncoding() {
         byte[] secret = KeyPairs.generateEd25519().getPrivate().getEncoded();
-        secrets.plantPrivateKey("secret", secret);
-        for (byte[] hidden : List.of(
+        scanner.registerPrivateKey("secret", secret);
+        for (byte[] encoded : List.of(
                 secret,
                 Json.mapper().writeValueAsBytes(Map.of("key", secret)),
                 Json.mapper().writeValueAsBytes(Map.of("text", HexFormat.of().formatHex(secret))),
                 ascii(Base64.getEncoder().encodeToString(concat(new byte[] {1}, secret))),
                 ascii(Base64.getUrlEncoder().encodeToString(concat(new byte[] {1, 2}, secret))))) {
-            assertEquals(Set.of("secret"), secrets.in(hidden));
+            assertEquals(Set.of("secret"), scanner.scan(encoded));
         }
     }
 
@@ -108,8 +108,8 @@ class SecretsOnDiskTest {
     }
 
     private static byte[] concat(byte[] first, byte[] second) {
-        byte[] both = Arrays.copyOf(first, first.length + second.length);
-        System.arraycopy(second, 0, both, first.length, second.length);
-        return both;
+        byte[] result = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, result, first.length, second.length);
+        return result;
     }
 }

@@ -19,24 +19,24 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class StunServerTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static DatagramSocket socket(String address) throws IOException {
-        return new DatagramSocket(at(address, 0));
+        return new DatagramSocket(socketAddress(address, 0));
     }
 
-    private static InetSocketAddress at(String address, int port) throws IOException {
+    private static InetSocketAddress socketAddress(String address, int port) throws IOException {
         return new InetSocketAddress(
                 InetAddress.getByAddress(Address.parse(address).bytes()), port);
     }
 
     @Test
-    void clientLearnsWhereItsDatagramsComeFrom() throws Exception {
+    void clientDiscoversReflexiveAddress() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket socket = socket("127.0.0.1")) {
-            Optional<Endpoint> seen = StunClient.query(socket, at("127.0.0.1", server.port()), PATIENCE);
+            Optional<Endpoint> reflexive = StunClient.query(socket, socketAddress("127.0.0.1", server.port()), TIMEOUT);
 
-            assertEquals(Optional.of(new Endpoint(Address.parse("127.0.0.1"), socket.getLocalPort())), seen);
+            assertEquals(Optional.of(new Endpoint(Address.parse("127.0.0.1"), socket.getLocalPort())), reflexive);
         }
     }
 
@@ -47,68 +47,69 @@ class StunServerTest {
                 int port;
                 try (StunServer server = StunServer.start("127.0.0.2", 0)) {
                     port = server.port();
-                    assertTrue(StunClient.query(client, at("127.0.0.2", port), PATIENCE)
+                    assertTrue(StunClient.query(client, socketAddress("127.0.0.2", port), TIMEOUT)
                             .isPresent());
                 }
-                new DatagramSocket(at("127.0.0.2", port)).close();
+                new DatagramSocket(socketAddress("127.0.0.2", port)).close();
             }
         }
     }
 
     @Test
-    void whatOthersSendMeanwhileIsDropped() throws Exception {
+    void clientIgnoresUnrelatedDatagrams() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
-                DatagramSocket stranger = socket("127.0.0.1");
+                DatagramSocket otherSender = socket("127.0.0.1");
                 DatagramSocket socket = socket("127.0.0.1")) {
-            InetSocketAddress client = at("127.0.0.1", socket.getLocalPort());
+            InetSocketAddress client = socketAddress("127.0.0.1", socket.getLocalPort());
             byte[] noise = new byte[600];
             for (int i = 0; i < 20; i++) {
-                stranger.send(new DatagramPacket(noise, noise.length - i, client));
+                otherSender.send(new DatagramPacket(noise, noise.length - i, client));
             }
 
-            assertTrue(StunClient.query(socket, at("127.0.0.1", server.port()), PATIENCE)
+            assertTrue(StunClient.query(socket, socketAddress("127.0.0.1", server.port()), TIMEOUT)
                     .isPresent());
         }
     }
 
     @Test
-    void nobodyThereMeansNoAnswerInTheEnd() throws Exception {
+    void clientTimesOutWithoutServer() throws Exception {
         try (DatagramSocket silent = socket("127.0.0.1");
                 DatagramSocket socket = socket("127.0.0.1")) {
             assertEquals(
                     Optional.empty(),
-                    StunClient.query(socket, at("127.0.0.1", silent.getLocalPort()), Duration.ofMillis(700)));
+                    StunClient.query(
+                            socket, socketAddress("127.0.0.1", silent.getLocalPort()), Duration.ofMillis(700)));
         }
     }
 
-    /** Forged requests in somebody's name must not become a flood of answers. */
+    /** Requests with a spoofed source address must not cause a flood of responses. */
     @Test
-    void sourceThatAsksTooMuchIsNotAnswered() throws Exception {
+    void rateLimitsResponsesPerSource() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
                 DatagramSocket socket = socket("127.0.0.1")) {
             byte[] request = StunCodec.request(Bytes.of(new byte[StunCodec.TRANSACTION_BYTES]));
-            InetSocketAddress to = at("127.0.0.1", server.port());
-            DatagramPacket answer = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
+            InetSocketAddress serverAddress = socketAddress("127.0.0.1", server.port());
+            DatagramPacket response = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
             socket.setSoTimeout(300);
-            long began = System.nanoTime();
-            int answered = 0;
+            long startNanos = System.nanoTime();
+            int responses = 0;
             try {
-                // The requests are sent one at a time, so that no buffer overflows: the first one without an answer was
-                // refused.
-                while (answered < 100 * StunServer.BURST) {
-                    socket.send(new DatagramPacket(request, request.length, to));
-                    socket.receive(answer);
-                    answered++;
+                // Send one request at a time so that no buffer overflows. The first timeout then means that the limit
+                // was hit.
+                while (responses < 100 * StunServer.BURST) {
+                    socket.send(new DatagramPacket(request, request.length, serverAddress));
+                    socket.receive(response);
+                    responses++;
                 }
             } catch (SocketTimeoutException e) {
-                double seconds = (System.nanoTime() - began) * 1e-9;
-                assertTrue(answered >= StunServer.BURST, answered + " answers");
+                double seconds = (System.nanoTime() - startNanos) * 1e-9;
+                assertTrue(responses >= StunServer.BURST, responses + " answers");
                 assertTrue(
-                        answered <= StunServer.BURST + StunServer.PER_SECOND * seconds + 1,
-                        answered + " answers in " + seconds + " s");
+                        responses <= StunServer.BURST + StunServer.PER_SECOND * seconds + 1,
+                        responses + " answers in " + seconds + " s");
                 return;
             }
-            throw new AssertionError("all " + answered + " requests were answered");
+            throw new AssertionError("all " + responses + " requests were answered");
         }
     }
 }

@@ -25,29 +25,25 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.awaitility.Awaitility;
 
-/** A cluster of real managers on loopback, without tunnels, each with a folder below one that the test gives. */
+/** A test cluster of real managers on loopback, without tunnels. Each has a data directory under the given root. */
 public final class TestCluster implements AutoCloseable {
-    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
+    private static final Set<Integer> ALLOCATED_PORTS = ConcurrentHashMap.newKeySet();
     private static final int FIRST_PORT = 10_000;
     private static final int LAST_PORT = 32_000;
-    private static final int PORT_TRIES = 100;
+    private static final int MAX_PORT_ATTEMPTS = 100;
 
-    /**
-     * The number of processes in which test classes run at once. Each takes every eighth port, beginning with its own
-     * number.
-     */
+    /** The number of JVM forks that run tests in parallel. Each uses every eighth port, offset by its fork number. */
     private static final int FORKS = 8;
 
     private static final int FORK = Integer.getInteger("fabric.test.fork", 0) % FORKS;
 
-    /** This list keeps the loggers: Java forgets a logger that nobody refers to, and its level with it. */
-    private static final List<Logger> QUIET = List.of(
+    /** Strong references to the loggers, which would otherwise be garbage-collected along with their levels. */
+    private static final List<Logger> SILENCED_LOGGERS = List.of(
             Logger.getLogger("io.javalin"), Logger.getLogger("org.eclipse.jetty"), Logger.getLogger("org.jgroups"));
 
     static {
-        QUIET.forEach(logger -> logger.setLevel(Level.SEVERE));
-        // The timeout means "never", not "slow": a machine that is busy with other tests takes seconds for one
-        // passphrase.
+        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
+        // The timeout detects hangs, not slowness: on a busy machine, deriving one key from a passphrase takes seconds.
         Awaitility.setDefaultTimeout(Duration.ofMinutes(2));
     }
 
@@ -58,66 +54,65 @@ public final class TestCluster implements AutoCloseable {
         this.root = root;
     }
 
-    /** Returns the data folder of a manager. */
-    public Path data(String name) {
+    /** Returns a manager's data directory. */
+    public Path dataDirectory(String name) {
         return root.resolve(name);
     }
 
-    /** A mesh that always fails, since these tests have no tunnels. */
-    private static final class NoMesh implements Mesh {
+    /** An agent launcher that always fails, because these tests run without tunnels. */
+    private static final class FailingAgentLauncher implements AgentLauncher {
         @Override
-        public void check(Settings settings) throws IOException {
+        public void check(ServerSettings settings) throws IOException {
             throw new IOException("these managers have no tunnel");
         }
 
         @Override
-        public Running start(NodeStore node, Settings settings) throws IOException {
+        public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
             throw new IOException("these managers have no tunnel");
         }
     }
 
-    static Environment environment() {
-        return environment(LogOpener::jgroups);
+    static ServerEnvironment environment() {
+        return environment(ReplicatedLogFactory::jgroups);
     }
 
-    static Environment environment(LogOpener replication) {
-        return environment(replication, InstantSource.system());
+    static ServerEnvironment environment(ReplicatedLogFactory logFactory) {
+        return environment(logFactory, InstantSource.system());
     }
 
-    private static Environment environment(LogOpener replication, InstantSource clock) {
-        // Certificates that live an hour are replaced in a second after a change of the authority, not in half a
-        // minute.
-        return new Environment(RestServer.FRONT, replication, new NoMesh(), clock, line -> {})
-                .withCertificateLife(Duration.ofHours(1));
+    private static ServerEnvironment environment(ReplicatedLogFactory logFactory, InstantSource clock) {
+        // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
+        return new ServerEnvironment(RestServer.FRONT, logFactory, new FailingAgentLauncher(), clock, line -> {})
+                .withCertificateLifetime(Duration.ofHours(1));
     }
 
-    /** Returns settings with ports that are free now. */
-    public static Settings settings(String name) {
+    /** Returns settings with currently free ports. */
+    public static ServerSettings settings(String name) {
         int port = freePort();
-        return new Settings(
+        return new ServerSettings(
                 name, "127.0.0.1", port, "127.0.0.1", port, freePort(), freePort(), freePort(), 0, "wgf0", false);
     }
 
     /**
-     * Returns a TCP port of loopback that is free now and was given to no other caller. It is below the ports that the
-     * system gives to connections, so none takes it while a manager is away.
+     * Returns a free loopback TCP port that no other caller has received. It is below the ephemeral range, so no
+     * outgoing connection can take it while a manager is stopped.
      */
     public static int freePort() {
-        BindException taken = null;
-        for (int i = 0; i < PORT_TRIES; i++) {
+        BindException lastFailure = null;
+        for (int i = 0; i < MAX_PORT_ATTEMPTS; i++) {
             int port = ThreadLocalRandom.current().nextInt(FIRST_PORT / FORKS, LAST_PORT / FORKS) * FORKS + FORK;
-            if (!GIVEN.add(port)) {
+            if (!ALLOCATED_PORTS.add(port)) {
                 continue;
             }
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (BindException e) {
-                taken = e;
+                lastFailure = e;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         }
-        throw new IllegalStateException("no free port in " + PORT_TRIES + " tries", taken);
+        throw new IllegalStateException("no free port in " + MAX_PORT_ATTEMPTS + " tries", lastFailure);
     }
 
     static List<Prefix> pools() {
@@ -128,38 +123,38 @@ public final class TestCluster implements AutoCloseable {
         return init(name, environment());
     }
 
-    /** Founds a cluster whose first manager has this clock. */
+    /** Bootstraps a cluster whose first manager uses the given clock. */
     public FabricServer init(String name, InstantSource clock) throws IOException {
-        return init(name, environment(LogOpener::jgroups, clock));
+        return init(name, environment(ReplicatedLogFactory::jgroups, clock));
     }
 
-    FabricServer init(String name, Environment environment) throws IOException {
-        return kept(FabricServer.init(data(name), settings(name), pools(), environment));
+    FabricServer init(String name, ServerEnvironment environment) throws IOException {
+        return track(FabricServer.init(dataDirectory(name), settings(name), pools(), environment));
     }
 
     public FabricServer join(String name, String token) throws IOException {
         return join(name, token, environment());
     }
 
-    FabricServer join(String name, String token, Environment environment) throws IOException {
-        return kept(FabricServer.join(data(name), settings(name), token, environment));
+    FabricServer join(String name, String token, ServerEnvironment environment) throws IOException {
+        return track(FabricServer.join(dataDirectory(name), settings(name), token, environment));
     }
 
     FabricServer run(String name) throws IOException {
         return run(name, environment());
     }
 
-    FabricServer run(String name, Environment environment) throws IOException {
-        return kept(FabricServer.run(data(name), FabricServer.settings(data(name)), environment));
+    FabricServer run(String name, ServerEnvironment environment) throws IOException {
+        return track(FabricServer.run(dataDirectory(name), FabricServer.settings(dataDirectory(name)), environment));
     }
 
-    private FabricServer kept(FabricServer server) {
+    private FabricServer track(FabricServer server) {
         servers.add(server);
         return server;
     }
 
-    /** Issues a token at this manager that is valid for an hour. */
-    public static String token(FabricServer server, Role role, int uses) {
+    /** Issues a join token, valid for one hour, on the given manager. */
+    public static String issueToken(FabricServer server, Role role, int uses) {
         return server.tokens()
                 .issue(
                         Actor.system("test"),

@@ -29,7 +29,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A peer without an interface: it joins, asks for configurations, and believes what an agent would. */
+/** A test peer without a WireGuard interface, which joins, fetches netmaps and verifies them as an agent would. */
 final class TestPeer {
     private final NodeStore store;
     private final VerifiedNetmapStore guard;
@@ -43,15 +43,19 @@ final class TestPeer {
                 new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system()));
     }
 
-    /** @param folder the node's folder, after which it is named */
-    static TestPeer join(Path folder, String token) throws IOException {
-        NodeStore store = new NodeStore(folder);
+    /**
+     * Joins a cluster.
+     *
+     * @param directory the node's data directory, whose name becomes the node name
+     */
+    static TestPeer join(Path directory, String token) throws IOException {
+        NodeStore store = new NodeStore(directory);
         JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(
                         token,
                         Role.PEER,
-                        new NodeName(String.valueOf(folder.getFileName())),
+                        new NodeName(String.valueOf(directory.getFileName())),
                         null,
                         TestCluster.freePort(),
                         TestCluster.freePort(),
@@ -60,12 +64,11 @@ final class TestPeer {
         return new TestPeer(store);
     }
 
-    /** Returns the same node after a restart of its agent. */
+    /** Returns this peer as if its agent had restarted. */
     TestPeer restarted() throws IOException {
         return new TestPeer(store);
     }
 
-    /** Returns the node's own files. */
     NodeStore store() {
         return store;
     }
@@ -74,60 +77,59 @@ final class TestPeer {
         return store.identity().node();
     }
 
-    Netmap admit(String compact) throws IOException {
-        return guard.accept(compact);
+    Netmap acceptNetmap(String signedNetmap) throws IOException {
+        return guard.accept(signedNetmap);
     }
 
-    /** Returns the configuration that the managers offer the node. */
-    String ask() throws IOException {
-        return ask(NodeClientFactory.of(store));
+    /** Fetches the signed netmap once. */
+    String fetchNetmap() throws IOException {
+        return fetchNetmap(NodeClientFactory.of(store));
     }
 
-    /**
-     * Returns the configuration that the managers offer the node. It asks until one answers, since this machine may be
-     * busy.
-     */
-    String offered() throws IOException {
-        return patiently(NodeClientFactory.of(store));
+    /** Fetches the signed netmap, retrying until a manager responds, because the test machine may be busy. */
+    String awaitNetmap() throws IOException {
+        return withRetry(NodeClientFactory.of(store));
     }
 
-    /** Returns the configuration that the manager at this place offers the node. */
-    String offered(String api) throws IOException {
-        return patiently(NodeClientFactory.of(store, List.of(api)));
+    /** Fetches the signed netmap from the manager at the given address, with retries. */
+    String awaitNetmap(String api) throws IOException {
+        return withRetry(NodeClientFactory.of(store, List.of(api)));
     }
 
-    private static String ask(ControlClient client) {
+    private static String fetchNetmap(ControlClient client) {
         return client.call("GET", "/v1/netmap", null, String.class);
     }
 
-    /** Asks again under the same request id as long as no manager answers: this machine may be busy. */
-    static <T> T patiently(ControlClient client, String method, String path, @Nullable Object body, Class<T> answer) {
-        String request = UUID.randomUUID().toString();
-        return patiently(() -> client.call(method, path, body, answer, request));
+    /** Sends a request, retrying with the same request ID until a manager responds. */
+    static <T> T withRetry(
+            ControlClient client, String method, String path, @Nullable Object body, Class<T> responseType) {
+        String requestId = UUID.randomUUID().toString();
+        return withRetry(() -> client.call(method, path, body, responseType, requestId));
     }
 
-    /** Tries again as long as no manager answers. */
-    static <T> T patiently(Callable<T> call) {
+    /** Retries a call until a manager responds. */
+    static <T> T withRetry(Callable<T> call) {
         return await().atMost(Duration.ofMinutes(2))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRejection())
+                .ignoreExceptionsMatching(e -> e instanceof ControlException error && !error.isRejection())
                 .until(call, Objects::nonNull);
     }
 
-    private static String patiently(ControlClient client) {
+    private static String withRetry(ControlClient client) {
         return await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsMatching(e -> e instanceof ControlException unanswered && !unanswered.isRejection())
-                .until(() -> ask(client), text -> !text.isEmpty());
+                .ignoreExceptionsMatching(e -> e instanceof ControlException error && !error.isRejection())
+                .until(() -> fetchNetmap(client), text -> !text.isEmpty());
     }
 
-    /** Returns a configuration of another edition, signed with the cluster's key. */
-    static String late(FabricServer server, byte[] sealingKey, Netmap like, long epoch, Revision revision) {
+    /** Returns a copy of a netmap with the given epoch and revision, signed with the cluster's key. */
+    static String signNetmap(FabricServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
         return ClusterKeyring.open(server.fabric().view(), new Sealer(sealingKey))
                 .signer()
-                .sign(new Netmap(like.cluster(), epoch, revision, like.mtu(), like.pools(), like.members()));
+                .sign(new Netmap(
+                        template.cluster(), epoch, revision, template.mtu(), template.pools(), template.members()));
     }
 
-    static void delete(Path top) throws IOException {
-        try (Stream<Path> tree = Files.walk(top)) {
+    static void deleteRecursively(Path root) throws IOException {
+        try (Stream<Path> tree = Files.walk(root)) {
             for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(path);
             }

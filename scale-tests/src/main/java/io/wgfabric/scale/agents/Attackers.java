@@ -3,7 +3,7 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.server.NativeCrypto;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +46,7 @@ public final class Attackers {
             threads.execute(() -> attackers.attackAsPeer(mallory, managers));
         }
         if (!arguments[3].equals(NOBODY)) {
-            ControlClient eve = Access.operator(Path.of(arguments[3]));
+            ControlClient eve = ManagerClients.forOperator(Path.of(arguments[3]));
             threads.execute(() -> attackers.attackAsOperator(eve));
         }
         try (Strangers strangers =

@@ -2,7 +2,7 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.LogOpener;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.Jvm;
@@ -72,8 +72,8 @@ final class Campaign implements AutoCloseable {
         this.summaries = summaries;
         System.out.println("==> " + name + ": seed " + seed);
         Packages.provide(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
-        String snapshots =
-                "-D" + LogOpener.SNAPSHOT_ENTRIES + "=" + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
+        String snapshots = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
+                + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
         cluster = new Quorum(FabricCluster.of(machines, 0)
                 .on(FabricCluster.Engine.NETNS)
                 .withoutTunnels()

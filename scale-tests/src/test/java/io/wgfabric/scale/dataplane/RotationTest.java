@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ServerSettings;
 import io.wgfabric.scale.dataplane.Conversations.Pair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -231,6 +231,6 @@ final class RotationTest {
                 add chain inet cut out { type filter hook output priority 0 ; }
                 add rule inet cut out tcp dport %1$d drop
                 """;
-        peer.host().require("nft", cut ? rules.formatted(Settings.DEFAULT_PORT) : "delete table inet cut");
+        peer.host().require("nft", cut ? rules.formatted(ServerSettings.DEFAULT_PORT) : "delete table inet cut");
     }
 }

@@ -4,7 +4,7 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.manager.server.Access;
+import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.Privilege;
 import io.wgfabric.simulation.machine.Await;
@@ -450,7 +450,8 @@ public final class FabricCluster implements AutoCloseable {
     /** Returns a client of the first admin in this process, which reaches managers that are plain processes. */
     public ControlClient operator() {
         try {
-            ControlClient client = Access.operator(node("m1").local().data().resolve("operator.json"));
+            ControlClient client =
+                    ManagerClients.forOperator(node("m1").local().data().resolve("operator.json"));
             client.setManagers(apis());
             return client;
         } catch (IOException e) {

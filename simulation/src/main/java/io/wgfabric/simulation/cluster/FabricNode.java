@@ -2,7 +2,7 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
-import io.wgfabric.manager.server.Settings;
+import io.wgfabric.manager.server.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
@@ -86,7 +86,7 @@ public final class FabricNode {
 
     /** Returns {@code HOST:PORT} of a manager's REST interface. */
     public String api() {
-        return address() + ":" + Settings.DEFAULT_PORT;
+        return address() + ":" + ServerSettings.DEFAULT_PORT;
     }
 
     /**

@@ -1,0 +1,70 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.LogBackoff;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.NodeEndpoints;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The addresses that a manager advertises to other nodes, derived from its settings. */
+record AdvertisedAddresses(NodeEndpoints endpoints, ManagerServices services) {
+    private static final long RESOLVE_RETRY_MILLIS = 1_000;
+
+    /** Returns a copy with the public key used to encrypt secrets for this manager. */
+    AdvertisedAddresses withKey(Bytes key) {
+        return new AdvertisedAddresses(
+                endpoints, new ManagerServices(services.api(), services.replication(), services.level(), key));
+    }
+
+    /**
+     * Returns the addresses of a restarting manager, waiting until its host name resolves. DNS servers may start later
+     * than this machine.
+     *
+     * @param progress receives progress messages while waiting
+     */
+    static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
+        LogBackoff logBackoff = null;
+        while (true) {
+            try {
+                return of(settings, level);
+            } catch (IOException e) {
+                if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
+                    progress.accept("waiting for an address of " + settings.advertise()
+                            + ", where others reach this manager; to give it another host: fabric server run"
+                            + " --advertise HOST");
+                }
+                logBackoff = logBackoff == null ? new LogBackoff(System.nanoTime()) : logBackoff;
+                Sleeper.sleepMillis(RESOLVE_RETRY_MILLIS);
+            }
+        }
+    }
+
+    /** Resolves the host again and returns the updated addresses, or this object if at most their order has changed. */
+    AdvertisedAddresses resolveAgain(String host) throws IOException {
+        List<Address> resolved = HostPort.resolveAll(host);
+        return Set.copyOf(resolved).equals(Set.copyOf(endpoints.addresses()))
+                ? this
+                : new AdvertisedAddresses(
+                        new NodeEndpoints(resolved, endpoints.mainPort(), endpoints.sparePort()), services);
+    }
+
+    /**
+     * Resolves the advertised host in the settings.
+     *
+     * @throws IOException if the host cannot be resolved
+     */
+    static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {
+        return new AdvertisedAddresses(
+                new NodeEndpoints(
+                        HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort()),
+                new ManagerServices(
+                        settings.apiAddress().toString(),
+                        new HostPort(settings.advertise(), settings.replicationPort()).toString(),
+                        level,
+                        null));
+    }
+}

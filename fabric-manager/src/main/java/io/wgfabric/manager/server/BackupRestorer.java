@@ -1,0 +1,171 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Revision;
+import io.wgfabric.core.backup.Backup;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import io.wgfabric.jgroups.OfflineLog;
+import io.wgfabric.manager.server.DataDirectory.EpochState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a cluster from a backup after all managers are lost. It creates one new manager whose log starts from the
+ * backup's state, in the next epoch and without the old managers. An instance always represents a verified backup.
+ * Immutable.
+ */
+public final class BackupRestorer {
+    private final Backup.Header header;
+    private final FabricState state;
+    private final Sealer sealer;
+    private final byte[] sealingKey;
+
+    private BackupRestorer(Backup.Header header, FabricState state, byte[] sealingKey) {
+        this.header = header;
+        this.state = state;
+        this.sealingKey = sealingKey;
+        sealer = new Sealer(sealingKey);
+    }
+
+    /**
+     * A summary of a backup's contents.
+     *
+     * @param managers the names of the managers in the backup, which the restore removes
+     */
+    public record BackupSummary(
+            ClusterId cluster,
+            long epoch,
+            Revision revision,
+            Bytes digest,
+            int nodes,
+            int tokens,
+            List<String> managers) {}
+
+    /**
+     * Reads and fully verifies a backup without changing anything.
+     *
+     * @param keyFile the sealing key file of any manager of the cluster, or null if none was specified
+     * @param passphrase the passphrase of the key file, if it is encrypted
+     * @throws IOException if a file cannot be read
+     * @throws io.wgfabric.core.backup.BackupException if the backup is unusable
+     */
+    public static BackupRestorer verify(Path file, @Nullable Path keyFile, PassphraseProvider passphrase)
+            throws IOException {
+        Backup backup = Backup.parse(read(file));
+        Backup.Header header = backup.header();
+        if (keyFile == null) {
+            throw new IOException("name the sealing key with --backup-key: the file sealing.key in the data folder of"
+                    + " any manager of cluster " + header.cluster() + ", key " + header.sealedUnder());
+        }
+        byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
+        BackupRestorer restorer = new BackupRestorer(header, backup.open(new Sealer(key)), key);
+        ClusterKeyring.open(OfflineReplica.viewOf(restorer.state), restorer.sealer);
+        return restorer;
+    }
+
+    private static byte[] read(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(Backup.MAX_BYTES + 1);
+            if (bytes.length > Backup.MAX_BYTES) {
+                throw new IOException(file + " is larger than any backup: more than " + Backup.MAX_BYTES + " bytes");
+            }
+            return bytes;
+        } catch (NoSuchFileException e) {
+            throw new IOException("there is no file " + file, e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("no right to read " + file + ": run as its owner", e);
+        }
+    }
+
+    public BackupSummary summary() {
+        FabricView view = OfflineReplica.viewOf(state);
+        return new BackupSummary(
+                header.cluster(),
+                header.epoch(),
+                header.revision(),
+                header.digest(),
+                view.nodes().size(),
+                view.tokens().size(),
+                view.nodes().stream()
+                        .filter(Node::isManager)
+                        .map(node -> node.name().text())
+                        .toList());
+    }
+
+    /**
+     * Creates the new manager's data directory, ready for {@link FabricServer#run}.
+     *
+     * @param user the user to record in the audit log
+     * @return the first revision of the new epoch
+     * @throws IOException if the data directory or a port is unavailable, in which case no files are left behind
+     */
+    public Revision execute(
+            Path dataDirectory, ServerSettings settings, String user, String reason, ServerEnvironment environment)
+            throws IOException {
+        AdvertisedAddresses baseAddresses = ServerLauncher.preflight(settings, environment);
+        DataDirectory directory = DataDirectory.create(dataDirectory);
+        ReplicatedFabric fabric = null;
+        InitCleanupHook cleanupHook = InitCleanupHook.register(directory);
+        long epoch = header.epoch() + 1;
+        try {
+            ClusterKeyring keyring =
+                    ClusterKeyring.open(OfflineReplica.viewOf(state), sealer, environment.certificateLifetime());
+            InitialManager manager = InitialManager.prepare(keyring, environment.clock());
+            Path keyPath = directory.sealingKey(settings);
+            SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
+            directory.markKeyFileCreated(keyPath);
+            AdvertisedAddresses advertised =
+                    baseAddresses.withKey(keyFile.managerKey().publicKey());
+            directory.saveEpoch(new EpochState(epoch, true, null));
+            OfflineLog.create(
+                    directory.raftDirectory(),
+                    header.cluster().text(),
+                    manager.self().text(),
+                    StateCodec.encode(state));
+            fabric = ReplicaLauncher.open(
+                    header.cluster(),
+                    epoch,
+                    manager.self(),
+                    settings,
+                    directory,
+                    manager.credentials(),
+                    false,
+                    new ManagerAddressBook(manager.self(), DataDirectory.ManagerAddresses.NONE),
+                    environment);
+            Actor actor = Actor.system(user);
+            BootstrapSubmitter.submit(
+                    fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, manager.self(), reason));
+            manager.join(fabric, actor, directory.nodeStore(), settings, advertised);
+            Revision revision = fabric.view().revision();
+            directory.saveSettings(settings);
+            ServerLauncher.cleanUp(directory, fabric, false);
+            return revision;
+        } catch (IOException | RuntimeException e) {
+            ServerLauncher.cleanUp(directory, fabric, true);
+            throw e;
+        } finally {
+            cleanupHook.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "Restore[" + header + "]";
+    }
+}

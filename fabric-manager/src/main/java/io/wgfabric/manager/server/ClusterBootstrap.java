@@ -1,0 +1,101 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.List;
+
+/**
+ * Generates the keys, first manager and first operator of a new cluster. The replicated log accepts only managers with
+ * a certificate, so the certificate must exist first. The bootstrap command is therefore first applied to an in-memory
+ * log, from which the keys are taken.
+ */
+final class ClusterBootstrap {
+    private static final Actor ACTOR = Actor.system("init");
+
+    private final byte[] sealingKey;
+    private final OperatorCredential admin;
+    private final BootstrapCluster bootstrap;
+    private final InitialManager manager;
+
+    private ClusterBootstrap(
+            byte[] sealingKey, OperatorCredential admin, BootstrapCluster bootstrap, InitialManager manager) {
+        this.sealingKey = sealingKey;
+        this.admin = admin;
+        this.bootstrap = bootstrap;
+        this.manager = manager;
+    }
+
+    /**
+     * Generates a new cluster in memory.
+     *
+     * @throws io.wgfabric.api.RejectedException if the address pools are invalid
+     */
+    static ClusterBootstrap prepare(List<Prefix> pools, ServerEnvironment environment) {
+        InstantSource clock = environment.clock();
+        SecureRandom random = new SecureRandom();
+        ClusterId cluster = ClusterId.of(random.nextLong());
+        byte[] sealingKey = Sealer.generateKey();
+        Sealer sealer = new Sealer(sealingKey);
+        OperatorCredential admin = OperatorCredential.generate();
+        BootstrapCluster bootstrap = ClusterKeyring.bootstrap(
+                cluster,
+                pools,
+                sealer,
+                new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash()),
+                clock.instant());
+        try (ReplicatedFabric scratch = ReplicatedFabric.open(new InProcessLog(), clock)) {
+            BootstrapSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
+            ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
+            return new ClusterBootstrap(sealingKey, admin, bootstrap, InitialManager.prepare(keyring, clock));
+        }
+    }
+
+    ClusterId cluster() {
+        return bootstrap.cluster();
+    }
+
+    NodeId self() {
+        return manager.self();
+    }
+
+    byte[] sealingKey() {
+        return sealingKey.clone();
+    }
+
+    ManagerCredentials credentials() {
+        return manager.credentials();
+    }
+
+    OperatorFile operatorFile(String api) {
+        return new OperatorFile(cluster(), List.of(api), bootstrap.caCertificate(), admin.reveal());
+    }
+
+    /** Commits the cluster and its first manager to the replicated log, and persists the manager's identity. */
+    void commit(ReplicatedFabric fabric, NodeStore node, ServerSettings settings, AdvertisedAddresses advertised)
+            throws IOException {
+        BootstrapSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
+        manager.join(fabric, ACTOR, node, settings, advertised);
+        if (advertised.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
+            BootstrapSubmitter.submit(
+                    fabric,
+                    ACTOR,
+                    "init:level",
+                    new RaiseLevel(advertised.services().maxFeatureLevel()));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.wgfabric.manager.server;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+
+/** Checks whether a server is reachable at an address. Each probe blocks for at most a few seconds. */
+public final class ConnectivityProbe {
+    private static final int TIMEOUT_MILLIS = (int) Duration.ofSeconds(2).toMillis();
+
+    private ConnectivityProbe() {}
+
+    /** Returns whether the address accepts TCP connections, which a suspended process also does. */
+    public static boolean acceptsTcp(HostPort target) {
+        try (Socket socket = connect(target)) {
+            return socket.isConnected();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns whether the server at the address completes a TLS handshake with a certificate that the context trusts.
+     */
+    static boolean isTrustedServer(HostPort target, SSLContext tls) {
+        try (Socket plain = connect(target);
+                SSLSocket socket =
+                        (SSLSocket) tls.getSocketFactory().createSocket(plain, target.host(), target.port(), true)) {
+            socket.startHandshake();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static Socket connect(HostPort target) throws IOException {
+        Socket socket = new Socket();
+        try {
+            InetSocketAddress address = target.resolve();
+            if (address.isUnresolved()) {
+                throw new IOException("there is no host " + target.host());
+            }
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.connect(address, TIMEOUT_MILLIS);
+            return socket;
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+}

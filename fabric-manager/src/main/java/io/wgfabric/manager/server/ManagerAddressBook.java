@@ -1,0 +1,84 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.manager.server.DataDirectory.ManagerAddresses;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/**
+ * Tracks the addresses of the other managers. They come from the replicated state. Until all managers are connected,
+ * persisted and operator-supplied addresses are used too, because the state may predate an address change. Thread-safe.
+ */
+final class ManagerAddressBook {
+    private final NodeId self;
+    private final Map<String, String> names = new ConcurrentHashMap<>();
+    private volatile ManagerAddresses known;
+
+    /**
+     * Creates an address book.
+     *
+     * @param known the persisted or operator-supplied addresses
+     */
+    ManagerAddressBook(NodeId self, ManagerAddresses known) {
+        this.self = self;
+        this.known = known;
+    }
+
+    /** Records manager names from a netmap, because the state may have none before there is a quorum. */
+    void addNames(Netmap netmap) {
+        netmap.members().stream()
+                .filter(member -> member.role() == Role.MGMT)
+                .forEach(member -> names.put(member.id().text(), member.name().text()));
+    }
+
+    /** Updates the addresses from the replicated state. */
+    synchronized void update(FabricView view, LogStatus log) {
+        Collection<Node> managers = view.managers();
+        if (managers.isEmpty()) {
+            return;
+        }
+        managers.forEach(node -> names.put(node.id().text(), node.name().text()));
+        ManagerAddresses fromState = ManagerAddresses.of(managers, self);
+        boolean allConnected = log.leader() != null && log.connected().containsAll(log.voters());
+        known = allConnected ? fromState : fromState.merge(known);
+    }
+
+    /** Returns the addresses to persist for the next restart. */
+    ManagerAddresses knownAddresses() {
+        return known;
+    }
+
+    /** Returns the unresolved replication addresses of the other managers. */
+    List<InetSocketAddress> replicationAddresses() {
+        return known.replication().stream()
+                .map(address -> HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT))
+                .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port()))
+                .toList();
+    }
+
+    /** Returns a one-line message that lists the disconnected managers, the addresses being tried, and what to do. */
+    String describeMissing(LogStatus log) {
+        String missing = log.voters().stream()
+                .filter(id -> !log.connected().contains(id))
+                .map(id -> names.getOrDefault(id, id))
+                .sorted()
+                .collect(Collectors.joining(", "));
+        String prefix = "waiting for a majority of the managers";
+        if (missing.isEmpty() && !log.voters().isEmpty()) {
+            return prefix + ", all of which are connected";
+        }
+        return prefix + (missing.isEmpty() ? "" : ": " + missing) + " at "
+                + String.join(", ", new TreeSet<>(known.replication()))
+                + "; start them, or say where they are now: fabric server run --manager HOST";
+    }
+}

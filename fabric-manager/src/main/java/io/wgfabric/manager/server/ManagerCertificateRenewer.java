@@ -1,0 +1,92 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.manager.CertificateIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.presence.ClusterClock;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+
+/**
+ * Renews a manager's own certificate when it is due or the active CA changes, and persists the trust bundle. A manager
+ * holds the CA key and issues its own certificate, so a cluster recovers even after all managers were down for a long
+ * time. Not thread-safe.
+ */
+final class ManagerCertificateRenewer {
+    private static final Logger LOGGER = System.getLogger(ManagerCertificateRenewer.class.getName());
+
+    private final NodeStore store;
+    private final ManagerCredentials credentials;
+    private final ClusterClock clock;
+
+    ManagerCertificateRenewer(NodeStore store, ManagerCredentials credentials, ClusterClock clock) {
+        this.store = store;
+        this.credentials = credentials;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns whether the certificate is invalid now, or is due for renewal according to cluster time. A valid
+     * certificate is never renewed based on an unconfirmed local clock, because a certificate issued by a fast clock
+     * would lock this manager out.
+     */
+    private boolean isDue(X509Certificate certificate) {
+        return !CertificateRenewalPolicy.isValid(certificate, clock.instant())
+                || clock.clusterTime()
+                        .filter(now -> !now.isBefore(CertificateRenewalPolicy.dueAt(certificate)))
+                        .isPresent();
+    }
+
+    /** Returns whether the certificate's issuer is no longer the active CA. A stale trust bundle is ignored. */
+    private boolean isFromOldCa(X509Certificate certificate, TrustBundle latestBundle) {
+        return latestBundle.equals(credentials.trustBundle())
+                && latestBundle.generationOf(certificate) != latestBundle.generationOf(latestBundle.activeCa());
+    }
+
+    /** Returns the generation of the CA that issued this manager's certificate. */
+    int caGeneration() {
+        return credentials.trustBundle().generationOf(credentials.certificate());
+    }
+
+    /**
+     * Persists the trust bundle, and renews the certificate if needed and this manager is active in the view.
+     *
+     * @throws UncheckedIOException if a write fails, in which case the old certificate stays in use
+     */
+    void renewIfNeeded(FabricView view, ClusterKeyring keyring) {
+        try {
+            credentials.updateTrustBundle(view);
+            if (!credentials.trustBundle().equals(store.trustBundle())) {
+                store.saveTrustBundle(credentials.trustBundle());
+            }
+            X509Certificate certificate = credentials.certificate();
+            if (!isDue(certificate) && !isFromOldCa(certificate, keyring.trustBundle())) {
+                return;
+            }
+            Optional<Node> self = view.node(store.identity().node());
+            if (self.isEmpty() || !self.get().isActive()) {
+                return;
+            }
+            X509Certificate renewed = CertificateIssuer.issue(keyring, self.get(), certificate.getPublicKey(), clock);
+            if (credentials.trustBundle().generationOf(renewed) == 0) {
+                return;
+            }
+            store.saveCertificate(renewed);
+            credentials.setCertificate(renewed);
+            LOGGER.log(
+                    Level.INFO,
+                    "this manager''s certificate is renewed and valid until {0}",
+                    renewed.getNotAfter().toInstant());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+}

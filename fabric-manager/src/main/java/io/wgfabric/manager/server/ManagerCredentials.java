@@ -1,0 +1,80 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import java.io.IOException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A manager's TLS certificate and trust bundle. SSL contexts created from this object see updates to both. An older
+ * trust bundle never replaces a newer one, because a restarted manager may have persisted a newer bundle than its
+ * replica has applied so far. Thread-safe.
+ */
+final class ManagerCredentials {
+    private final ReloadableKeyManager keyManager;
+    private volatile TrustBundle trustBundle;
+
+    /** The CA signing keys in the most recently processed view. */
+    private volatile @Nullable SigningKeyGenerations lastSigningKeys;
+
+    ManagerCredentials(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
+        keyManager = new ReloadableKeyManager(key, certificate, trustBundle);
+        this.trustBundle = trustBundle;
+    }
+
+    static ManagerCredentials of(NodeStore node) throws IOException {
+        return new ManagerCredentials(node.tlsKey(), node.certificate(), node.trustBundle());
+    }
+
+    X509Certificate certificate() {
+        return keyManager.certificate();
+    }
+
+    TrustBundle trustBundle() {
+        return trustBundle;
+    }
+
+    /** Updates the trust bundle from a view. Cheap if the CAs are unchanged. */
+    void updateTrustBundle(FabricView view) {
+        SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        if (view.cluster().isPresent() && !keys.equals(lastSigningKeys)) {
+            trustIfNewer(TrustBundle.of(Netmap.caCertificates(view)));
+            lastSigningKeys = keys;
+        }
+    }
+
+    private synchronized void trustIfNewer(TrustBundle candidate) {
+        if (candidate.isNewerThan(trustBundle)) {
+            trustBundle = candidate;
+            keyManager.replace(keyManager.certificate(), candidate);
+        }
+    }
+
+    /** Replaces the certificate with another one for the same key. */
+    synchronized void setCertificate(X509Certificate certificate) {
+        keyManager.replace(certificate, trustBundle);
+    }
+
+    ReloadableKeyManager keyManager() {
+        return keyManager;
+    }
+
+    SSLContext sslContext(X509ExtendedTrustManager trust) {
+        return TlsContexts.context(keyManager, trust);
+    }
+
+    @Override
+    public String toString() {
+        return "Credentials[" + keyManager.certificate().getSubjectX500Principal() + "]";
+    }
+}

@@ -1,0 +1,74 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+
+/** Checks that a manager's ports are available before any state is written. */
+public final class PortChecker {
+    private PortChecker() {}
+
+    /**
+     * Checks all ports in the settings.
+     *
+     * @throws IOException if a port is in use or not permitted
+     */
+    static void check(ServerSettings settings, HttpFrontend frontend) throws IOException {
+        checkProcessPorts(settings, frontend);
+        if (settings.tunnel()) {
+            try {
+                io.wgfabric.agent.UdpPorts.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
+            } catch (NetworkConfigException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+    }
+
+    /** Checks the API port, for a server that is about to listen on it. */
+    public static void checkApiPort(ServerSettings settings) throws IOException {
+        requireFreeTcp(bindAddress(settings), settings.port(), "--port");
+    }
+
+    private static InetAddress bindAddress(ServerSettings settings) throws IOException {
+        try {
+            return InetAddress.getByName(settings.bind());
+        } catch (IOException e) {
+            throw new IOException("the address '" + settings.bind() + "' is not known; choose another --bind", e);
+        }
+    }
+
+    /** Checks only the ports that this process binds, because WireGuard interfaces keep theirs while it is stopped. */
+    static void checkProcessPorts(ServerSettings settings, HttpFrontend frontend) throws IOException {
+        frontend.check(settings);
+        InetAddress bind = bindAddress(settings);
+        requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
+        if (settings.stunPort() != 0) {
+            requireFreeUdp(bind, settings.stunPort());
+        }
+    }
+
+    private static void requireFreeUdp(InetAddress bind, int port) throws IOException {
+        try (DatagramSocket socket = new DatagramSocket(null)) {
+            socket.bind(new InetSocketAddress(bind, port));
+        } catch (IOException e) {
+            throw new IOException(
+                    "UDP port " + port + " cannot be had (" + e.getMessage()
+                            + "); choose another with --stun-port, or 0 to do without STUN",
+                    e);
+        }
+    }
+
+    private static void requireFreeTcp(InetAddress bind, int port, String option) throws IOException {
+        try (ServerSocket socket = new ServerSocket()) {
+            // Match the server's own setting, so that connections in TIME_WAIT do not make the port look busy.
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(bind, port));
+        } catch (IOException e) {
+            throw new IOException(
+                    "TCP port " + port + " cannot be had (" + e.getMessage() + "); choose another with " + option, e);
+        }
+    }
+}

@@ -1,0 +1,294 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.replica.OfflineReplica;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import io.wgfabric.jgroups.OfflineLog;
+import io.wgfabric.manager.server.DataDirectory.EpochState;
+import io.wgfabric.manager.server.DataDirectory.ManagerAddresses;
+import io.wgfabric.manager.server.DataDirectory.PendingRecovery;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Recovers a cluster from one surviving manager after quorum is permanently lost. Each step is durable before the next
+ * starts and is idempotent, so a crashed recovery can simply be run again:
+ *
+ * <ol>
+ *   <li>Persist the next epoch, which prevents this manager from connecting to the old managers.
+ *   <li>Make this manager the only voter in the log.
+ *   <li>Commit the new epoch to the state, removing the other managers.
+ *   <li>Mark the recovery as finished in the data directory.
+ * </ol>
+ *
+ * <p>The log keeps all entries, including those not known to be committed, because a majority may have acknowledged
+ * them.
+ */
+public final class QuorumRecovery implements AutoCloseable {
+    /** The maximum wait for a probe. It exceeds the probe's own timeouts, so it only cuts off a hung DNS lookup. */
+    private static final long PROBE_TIMEOUT_SECONDS = 10;
+
+    /**
+     * The changes that a recovery would make.
+     *
+     * @param epoch the new epoch
+     * @param revision the revision from which the state continues
+     * @param dropped the names and IDs of the managers to remove
+     * @param wasVoter whether this manager was a voter; a learner may be far behind
+     * @param inProgress whether an earlier recovery was started but not finished
+     */
+    public record RecoveryPlan(
+            ClusterId cluster,
+            NodeName survivor,
+            NodeId node,
+            long epoch,
+            Revision revision,
+            List<String> dropped,
+            boolean wasVoter,
+            boolean inProgress) {}
+
+    private final DataDirectory directory;
+    private final ServerEnvironment environment;
+    private final ServerSettings settings;
+    private final NodeStore.Identity identity;
+    private final FabricView storedView;
+    private final RecoveryPlan plan;
+
+    private QuorumRecovery(
+            DataDirectory directory,
+            ServerEnvironment environment,
+            ServerSettings settings,
+            NodeStore.Identity identity,
+            FabricView storedView,
+            RecoveryPlan plan) {
+        this.directory = directory;
+        this.environment = environment;
+        this.settings = settings;
+        this.identity = identity;
+        this.storedView = storedView;
+        this.plan = plan;
+    }
+
+    /**
+     * Opens a stopped manager's data directory and reads its state without changing it.
+     *
+     * @throws IOException if the manager is running or cannot be the survivor
+     */
+    public static QuorumRecovery open(Path dataDirectory, ServerEnvironment environment) throws IOException {
+        DataDirectory directory = DataDirectory.open(dataDirectory);
+        try {
+            ServerSettings settings = directory.settings();
+            NodeStore.Identity identity = directory.nodeStore().identity();
+            if (!directory.hasLog()) {
+                throw new IOException("the log of this manager is gone; recover on another, or restore a backup");
+            }
+            OfflineReplica replay = new OfflineReplica();
+            boolean voter;
+            try (OfflineLog log = openStoppedLog(directory, identity)) {
+                log.replay(replay);
+                voter = log.voters().contains(identity.node().text());
+            }
+            RecoveryPlan plan = plan(directory.epoch(), replay.view(), identity.node(), voter);
+            return new QuorumRecovery(directory, environment, settings, identity, replay.view(), plan);
+        } catch (IOException | RuntimeException e) {
+            directory.close();
+            throw e;
+        }
+    }
+
+    private static OfflineLog openStoppedLog(DataDirectory directory, NodeStore.Identity identity) throws IOException {
+        return OfflineLog.open(
+                directory.raftDirectory(),
+                identity.cluster().text(),
+                identity.node().text());
+    }
+
+    private static RecoveryPlan plan(EpochState epoch, FabricView view, NodeId self, boolean voter) throws IOException {
+        Node node = view.node(self)
+                .filter(candidate -> candidate.isManager() && candidate.isActive())
+                .orElseThrow(() -> new IOException("by its state, at revision " + view.revision()
+                        + ", this is no active manager of the cluster; recover on another, or restore a backup"));
+        boolean inProgress = epoch.recovering() != null;
+        return new RecoveryPlan(
+                view.cluster().orElseThrow().id(),
+                node.name(),
+                self,
+                inProgress
+                        ? epoch.number()
+                        : Math.max(epoch.number(), view.stateVersion().epoch()) + 1,
+                view.revision(),
+                view.managers().stream()
+                        .filter(other -> !other.id().equals(self))
+                        .map(other -> other.name() + " (" + other.id() + ")")
+                        .toList(),
+                voter,
+                inProgress);
+    }
+
+    public RecoveryPlan plan() {
+        return plan;
+    }
+
+    /**
+     * Performs the recovery.
+     *
+     * @param user the user to record in the audit log
+     * @return the first revision of the new epoch
+     * @throws IOException if another manager is reachable or a step fails; the recovery can be retried
+     */
+    public Revision execute(String user, String reason) throws IOException {
+        requireOthersDown();
+        begin(user, reason);
+        makeSoleVoter();
+        Revision revision = commitEpoch();
+        finish();
+        return revision;
+    }
+
+    private void requireOthersDown() throws IOException {
+        environment.progress().accept("asking the other managers whether they are there");
+        List<String> reachable = reachableManagers();
+        if (!reachable.isEmpty()) {
+            throw new IOException("manager " + String.join(", ", reachable) + " answers: while others live this would"
+                    + " split the cluster; start those that you have, or stop them for good and repeat this");
+        }
+    }
+
+    /** Returns the name and address of each other manager that is reachable. */
+    private List<String> reachableManagers() throws IOException {
+        SSLContext tls = managerTls();
+        Map<String, CompletableFuture<Boolean>> probes = new LinkedHashMap<>();
+        ExecutorService executor = Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, "fabric-probe");
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            otherManagers().forEach((name, services) -> {
+                HostPort api = HostPort.parse(services.api(), ServerSettings.DEFAULT_PORT);
+                HostPort replication = HostPort.parse(services.replication(), ServerSettings.DEFAULT_REPLICATION_PORT);
+                probes.put(
+                        name + " at " + api,
+                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.isTrustedServer(api, tls), executor));
+                probes.put(
+                        name + " at " + replication,
+                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.acceptsTcp(replication), executor));
+            });
+            for (String address : directory.managers().replication()) {
+                HostPort replication = HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT);
+                probes.putIfAbsent(
+                        "at " + replication,
+                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.acceptsTcp(replication), executor));
+            }
+            List<String> reachable = new ArrayList<>();
+            probes.forEach((label, probe) -> {
+                if (awaitProbe(probe)) {
+                    reachable.add(label);
+                }
+            });
+            return reachable;
+        } finally {
+            executor.shutdownNow();
+        }
+    }
+
+    private static boolean awaitProbe(CompletableFuture<Boolean> probe) {
+        try {
+            return probe.get(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("interrupted");
+        }
+    }
+
+    /** Returns the other managers in the stored state, by name. */
+    private Map<String, ManagerServices> otherManagers() {
+        Map<String, ManagerServices> others = new LinkedHashMap<>();
+        for (Node node : storedView.nodes()) {
+            ManagerServices services = node.services();
+            if (services != null && !node.id().equals(identity.node())) {
+                others.put(node.name().text(), services);
+            }
+        }
+        return others;
+    }
+
+    /** Returns an SSL context that presents this manager's certificate and trusts the managers of its cluster. */
+    private SSLContext managerTls() throws IOException {
+        ManagerCredentials credentials = ManagerCredentials.of(directory.nodeStore());
+        return credentials.sslContext(new ClusterTrustManager(
+                credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
+    }
+
+    /** Persists the new epoch, after which this manager cannot start in any other epoch. */
+    void begin(String user, String reason) throws IOException {
+        if (!plan.inProgress()) {
+            directory.saveEpoch(new EpochState(plan.epoch(), true, new PendingRecovery(user, reason)));
+        }
+    }
+
+    void makeSoleVoter() throws IOException {
+        try (OfflineLog log = openStoppedLog(directory, identity)) {
+            log.forceSingleVoter();
+        }
+    }
+
+    Revision commitEpoch() throws IOException {
+        PendingRecovery pending = Objects.requireNonNull(directory.epoch().recovering());
+        ReplicatedFabric fabric = ReplicaLauncher.open(
+                identity.cluster(),
+                plan.epoch(),
+                identity.node(),
+                settings,
+                directory,
+                ManagerCredentials.of(directory.nodeStore()),
+                false,
+                new ManagerAddressBook(identity.node(), ManagerAddresses.NONE),
+                environment);
+        try (fabric) {
+            BootstrapSubmitter.submit(
+                    fabric,
+                    Actor.system(pending.who()),
+                    "recover:" + plan.epoch(),
+                    new RecoverCluster(plan.epoch(), identity.node(), pending.reason()));
+            return fabric.view().revision();
+        }
+    }
+
+    void finish() throws IOException {
+        String ownApi = settings.apiAddress().toString();
+        directory.saveManagers(new ManagerAddresses(List.of(), List.of(ownApi)));
+        directory.saveEpoch(new EpochState(plan.epoch(), true, null));
+    }
+
+    @Override
+    public void close() throws IOException {
+        directory.close();
+    }
+}

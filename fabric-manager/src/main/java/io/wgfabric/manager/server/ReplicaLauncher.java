@@ -1,0 +1,79 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.InstantSource;
+
+/** Starts a manager's replica and keeps its trust settings and replication addresses in sync with the state. */
+final class ReplicaLauncher {
+    private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
+    private final ManagerCredentials credentials;
+    private final CertificateIdentities identities;
+    private final ManagerAddressBook addressBook;
+
+    /** The clock for validating other managers' certificates: the local clock until it can be compared with theirs. */
+    private volatile InstantSource clock;
+
+    private ReplicaLauncher(
+            ClusterId cluster, ManagerCredentials credentials, ManagerAddressBook addressBook, InstantSource clock) {
+        this.clock = clock;
+        this.credentials = credentials;
+        identities = new CertificateIdentities(cluster, credentials::trustBundle);
+        this.addressBook = addressBook;
+    }
+
+    /**
+     * Opens the log, restores the persisted state, and starts replicating.
+     *
+     * @param addressBook updated from the replicated state from now on
+     */
+    static ReplicatedFabric open(
+            ClusterId cluster,
+            long epoch,
+            NodeId self,
+            ServerSettings settings,
+            DataDirectory directory,
+            ManagerCredentials credentials,
+            boolean bootstrap,
+            ManagerAddressBook addressBook,
+            ServerEnvironment environment)
+            throws IOException {
+        InstantSource clock = environment.clock();
+        ReplicaLauncher launcher = new ReplicaLauncher(cluster, credentials, addressBook, clock);
+        ClusterTrustManager managerTrust = new ClusterTrustManager(
+                credentials::trustBundle, cluster, launcher.authorizer, () -> launcher.clock.instant());
+        ReplicatedFabric fabric = ReplicatedFabric.open(
+                environment
+                        .logFactory()
+                        .open(new ReplicatedLogFactory.LogConfig(
+                                cluster,
+                                epoch,
+                                self,
+                                new InetSocketAddress(settings.bind(), settings.replicationPort()),
+                                new HostPort(settings.advertise(), settings.replicationPort()).resolve(),
+                                directory.raftDirectory(),
+                                bootstrap,
+                                addressBook::replicationAddresses,
+                                credentials.sslContext(managerTrust),
+                                launcher.identities,
+                                launcher.authorizer::isAllowed,
+                                launcher.authorizer::isAllowedSource)),
+                clock,
+                environment.featureLevel());
+        launcher.clock = fabric.clock();
+        launcher.update(fabric, fabric.view());
+        var unused = fabric.watch(view -> launcher.update(fabric, view));
+        return fabric;
+    }
+
+    private void update(ReplicatedFabric fabric, FabricView view) {
+        authorizer.update(fabric.log(), view);
+        credentials.updateTrustBundle(view);
+        addressBook.update(view, fabric.log().status());
+    }
+}

@@ -1,0 +1,77 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.log.ReplicatedLog;
+import java.net.InetAddress;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which managers may replicate with this one. Managers in the local state are allowed. While that state may be
+ * stale, so is any manager with a cluster certificate; otherwise a restarted manager would reject the very managers
+ * that could bring it up to date. A manager known to be removed is always denied. Thread-safe.
+ */
+final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
+    private volatile @Nullable ReplicatedLog log;
+    private volatile @Nullable FabricView view;
+
+    /** Sets the state on which later decisions are based. */
+    void update(ReplicatedLog newLog, FabricView newView) {
+        log = newLog;
+        view = newView;
+    }
+
+    @Override
+    public boolean test(NodeIdentity identity) {
+        return identity.role() == Role.MGMT && isAllowed(identity.node());
+    }
+
+    /**
+     * Returns whether a Raft member may send messages to this one. Its certificate was verified when it connected.
+     * Cheap enough to call for every message.
+     */
+    boolean isAllowed(String member) {
+        return NodeId.isValid(member) && isAllowed(new NodeId(member));
+    }
+
+    /**
+     * Returns whether a replication connection from this address is allowed. Every node can reach this manager through
+     * its tunnel, but only from its own overlay address, so the addresses of non-managers are denied. The exception is
+     * a manager's underlay address, which may also lie inside a pool.
+     */
+    boolean isAllowedSource(InetAddress address) {
+        FabricView currentView = view;
+        Address source = Address.of(address.getAddress());
+        return currentView == null
+                || currentView.node(source).filter(node -> !node.isManager()).isEmpty()
+                || currentView.nodes().stream()
+                        .anyMatch(node ->
+                                node.isManager() && node.endpoints().addresses().contains(source));
+    }
+
+    private boolean isAllowed(NodeId manager) {
+        FabricView currentView = view;
+        Optional<Node> node = currentView == null ? Optional.empty() : currentView.node(manager);
+        if (node.isPresent()) {
+            return node.get().isManager() && node.get().isActive();
+        }
+        return !isUpToDate(currentView) && !(currentView != null && currentView.isRemovedManager(manager));
+    }
+
+    /**
+     * Returns whether the local state is known to be current. A leader has all committed entries; a follower may lag.
+     */
+    private boolean isUpToDate(@Nullable FabricView currentView) {
+        ReplicatedLog currentLog = log;
+        return currentView != null
+                && currentLog != null
+                && currentView.cluster().isPresent()
+                && currentLog.status().isLeader();
+    }
+}

@@ -1,0 +1,104 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Arrays;
+
+/**
+ * Keeps this manager's sealing key in sync with the replicated state. After a rotation it unwraps the new key, persists
+ * it, and supplies it to joining managers. Every call compares against the current state, so a missed or interrupted
+ * rotation is completed by the next call. Thread-safe.
+ */
+final class SealingKeyUpdater {
+    private static final Logger LOGGER = System.getLogger(SealingKeyUpdater.class.getName());
+
+    private final SealingKeyFile file;
+    private final NodeId self;
+    private int generation;
+    private int lastLoggedGeneration;
+
+    SealingKeyUpdater(SealingKeyFile file, NodeId self) {
+        this.file = file;
+        this.self = self;
+    }
+
+    /**
+     * Returns the key that unseals the secrets in a view, which must be the latest local view.
+     *
+     * @throws CryptoException if this manager cannot obtain the cluster's sealing key
+     * @throws UncheckedIOException if the new key cannot be persisted
+     */
+    synchronized Bytes keyFor(FabricView view) {
+        byte[] key = new byte[0];
+        try {
+            catchUp(view);
+            key = file.sealingKey();
+            return Bytes.of(key);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        } finally {
+            Arrays.fill(key, (byte) 0);
+        }
+    }
+
+    /** Installs a newer key if there is one, logging a failure once per rotation. */
+    synchronized void refresh(FabricView view) {
+        try {
+            keyFor(view);
+        } catch (CryptoException e) {
+            if (lastLoggedGeneration != view.sealingKeyState().generation()) {
+                lastLoggedGeneration = view.sealingKeyState().generation();
+                LOGGER.log(Level.ERROR, e.getMessage());
+            }
+        }
+    }
+
+    Sealer sealerFor(FabricView view) {
+        return new Sealer(keyFor(view).toArray());
+    }
+
+    private void catchUp(FabricView view) throws IOException {
+        int latestGeneration = view.sealingKeyState().generation();
+        if (latestGeneration <= generation) {
+            return;
+        }
+        byte[] key = file.sealingKey();
+        try {
+            if (!SealingKeyRotation.unsealsAll(view, key)) {
+                installWrappedKey(view);
+            }
+            generation = latestGeneration;
+        } finally {
+            Arrays.fill(key, (byte) 0);
+        }
+    }
+
+    private void installWrappedKey(FabricView view) throws IOException {
+        byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
+        if (newKey == null) {
+            throw new CryptoException("this is not the sealing key of this cluster, and the newest one was not given to"
+                    + " this manager: restore the key file, or remove this manager and join again");
+        }
+        try {
+            if (!SealingKeyRotation.unsealsAll(view, newKey)) {
+                throw new CryptoException("the cluster's secrets are not sealed under the key that was given to this"
+                        + " manager; rotate the sealing key again");
+            }
+            file.replace(newKey);
+            LOGGER.log(
+                    Level.INFO,
+                    "the sealing key is of generation {0} now, and stored",
+                    Integer.toString(view.sealingKeyState().generation()));
+        } finally {
+            Arrays.fill(newKey, (byte) 0);
+        }
+    }
+}

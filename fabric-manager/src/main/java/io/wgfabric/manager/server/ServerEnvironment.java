@@ -1,0 +1,62 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.state.FeatureLevels;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Consumer;
+
+/**
+ * The injected dependencies of a manager.
+ *
+ * @param agentLauncher used only if the settings enable the tunnel
+ * @param progress receives one-line progress messages during a slow startup
+ * @param featureLevel the highest feature level that this build supports
+ * @param passphrase supplies the passphrase of the sealing key file
+ * @param certificateLifetime the validity period of the node certificates that this manager issues
+ */
+public record ServerEnvironment(
+        HttpFrontend frontend,
+        ReplicatedLogFactory logFactory,
+        AgentLauncher agentLauncher,
+        InstantSource clock,
+        Consumer<String> progress,
+        int featureLevel,
+        PassphraseProvider passphrase,
+        Duration certificateLifetime) {
+
+    public ServerEnvironment(
+            HttpFrontend frontend,
+            ReplicatedLogFactory logFactory,
+            AgentLauncher agentLauncher,
+            InstantSource clock,
+            Consumer<String> progress) {
+        this(
+                frontend,
+                logFactory,
+                agentLauncher,
+                clock,
+                progress,
+                FeatureLevels.LATEST,
+                PassphraseProvider.NONE,
+                CertificateAuthority.NODE_CERT_LIFETIME);
+    }
+
+    /** Returns a copy with the given feature level, to simulate an older version. */
+    ServerEnvironment withFeatureLevel(int level) {
+        return new ServerEnvironment(
+                frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);
+    }
+
+    /** Returns a copy with the given passphrase provider. */
+    public ServerEnvironment withPassphrase(PassphraseProvider provider) {
+        return new ServerEnvironment(
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, provider, certificateLifetime);
+    }
+
+    /** Returns a copy with the given certificate lifetime. */
+    ServerEnvironment withCertificateLifetime(Duration lifetime) {
+        return new ServerEnvironment(
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime);
+    }
+}

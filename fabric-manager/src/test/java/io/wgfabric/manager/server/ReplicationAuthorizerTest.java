@@ -1,0 +1,192 @@
+package io.wgfabric.manager.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ReplicationAuthorizerTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+
+    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), InstantSource.system());
+    private int requests;
+
+    @BeforeEach
+    void bootstrapCluster() {
+        submit(new InternalCommand.BootstrapCluster(
+                CLUSTER,
+                List.of(Prefix.parse("10.0.0.0/16")),
+                Bytes.of(new byte[] {1}),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))));
+        TokenId token = TokenId.of(1);
+        submit(new InternalCommand.CreateToken(
+                token, Role.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));
+        for (int manager = 1; manager <= 3; manager++) {
+            submit(
+                    new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                    new InternalCommand.JoinNode(
+                            token,
+                            NodeId.of(manager),
+                            Role.MGMT,
+                            new NodeName("m" + manager),
+                            new NodeKeys(key(2 * manager), key(2 * manager + 1)),
+                            new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                            new ManagerServices("m:7443", "m:7800")));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        fabric.close();
+    }
+
+    private void submit(Command command) {
+        submit(Actor.system("test"), command);
+    }
+
+    private void submit(Actor actor, Command command) {
+        fabric.submit(actor, new RequestId("r" + requests++), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    private static PublicKey key(int seed) {
+        return PublicKey.of(ByteBuffer.allocate(PublicKey.BYTES)
+                .putInt(seed)
+                .put(31, (byte) 1)
+                .array());
+    }
+
+    /** Returns a fake log that reports only the given role. */
+    private static ReplicatedLog fakeLog(LogStatus.Role role) {
+        LogStatus status = new LogStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
+        return (ReplicatedLog) Proxy.newProxyInstance(
+                ReplicationAuthorizerTest.class.getClassLoader(),
+                new Class<?>[] {ReplicatedLog.class},
+                (proxy, method, arguments) -> status);
+    }
+
+    /** Returns the authorizer of a manager that has just started. */
+    private ReplicationAuthorizer newAuthorizer(LogStatus.Role role) {
+        ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
+        authorizer.update(fakeLog(role), fabric.view());
+        return authorizer;
+    }
+
+    private static void assertAllowed(boolean expected, ReplicationAuthorizer authorizer, int manager) {
+        NodeId id = NodeId.of(manager);
+        assertEquals(expected, authorizer.test(new NodeIdentity(CLUSTER, Role.MGMT, id)));
+        assertEquals(expected, authorizer.isAllowed(id.text()));
+        assertFalse(authorizer.test(new NodeIdentity(CLUSTER, Role.PEER, id)));
+    }
+
+    /** A peer can reach a manager's replication port through its tunnel, but must not be allowed to connect. */
+    @Test
+    void deniesPeerOverlayAddresses() throws Exception {
+        joinPeer(11, null, "192.0.2.9");
+        joinPeer(12, Address.parse("10.0.200.7"), "192.0.2.9");
+        ReplicationAuthorizer authorizer = newAuthorizer(LogStatus.Role.LEADER);
+
+        assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
+        assertFalse(authorizer.isAllowedSource(overlayAddress(11)));
+        assertFalse(authorizer.isAllowedSource(overlayAddress(12)));
+        assertTrue(new ReplicationAuthorizer().isAllowedSource(overlayAddress(11)), "nothing is known yet");
+        assertTrue(authorizer.isAllowedSource(InetAddress.getByName("192.0.2.1")));
+        assertTrue(
+                authorizer.isAllowedSource(InetAddress.getByName("10.0.200.8")),
+                "the network below may be in the pool");
+        submit(
+                new Actor(Actor.Kind.MANAGER, NodeId.of(2).text(), "192.0.2.1"),
+                new InternalCommand.UpdateNode(
+                        NodeId.of(2),
+                        new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
+                        new ManagerServices("m:7443", "m:7800")));
+        assertTrue(newAuthorizer(LogStatus.Role.LEADER).isAllowedSource(overlayAddress(12)), "a manager is there");
+    }
+
+    private void joinPeer(int number, @Nullable Address address, String endpointAddress) {
+        TokenId token = TokenId.of(number);
+        submit(new InternalCommand.CreateToken(
+                token, Role.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
+        submit(
+                new Actor(Actor.Kind.TOKEN, token.text(), endpointAddress),
+                new InternalCommand.JoinNode(
+                        token,
+                        NodeId.of(number),
+                        Role.PEER,
+                        new NodeName("p" + number),
+                        new NodeKeys(key(2 * number), key(2 * number + 1)),
+                        new NodeEndpoints(List.of(Address.parse(endpointAddress)), 51820, 51821),
+                        null));
+    }
+
+    private InetAddress overlayAddress(int node) {
+        return fabric.view()
+                .node(NodeId.of(node))
+                .orElseThrow()
+                .addresses()
+                .get(0)
+                .toInetAddress();
+    }
+
+    @Test
+    void deniesRemovedManagerEvenRightAfterStartup() {
+        submit(new Command.RemoveNode(NodeId.of(3), "test"));
+        ReplicationAuthorizer follower = newAuthorizer(LogStatus.Role.FOLLOWER);
+        assertAllowed(true, follower, 1);
+        assertAllowed(false, follower, 3);
+        assertAllowed(true, follower, 9); // the local state may be stale, so this manager may have joined since
+        assertAllowed(false, newAuthorizer(LogStatus.Role.LEADER), 9);
+        assertTrue(
+                new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()), "who knows nothing yet must hear somebody");
+        assertFalse(follower.isAllowed("no id"));
+    }
+
+    @Test
+    void deniesQuarantinedManagerUntilReleased() {
+        submit(new Command.QuarantineNode(NodeId.of(2), "test"));
+        assertAllowed(false, newAuthorizer(LogStatus.Role.FOLLOWER), 2);
+        submit(new Command.ReleaseNode(NodeId.of(2)));
+        assertAllowed(true, newAuthorizer(LogStatus.Role.FOLLOWER), 2);
+    }
+}

@@ -1,0 +1,351 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.CertificateRenewer;
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Revision;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.SigningKeyGenerations;
+import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.wire.Heartbeat;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests CA rotation on running managers: no node has to rejoin, and the retired CA grants no access. */
+@Tag("integration")
+class CaRotationTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    private ControlClient admin() throws IOException {
+        return ManagerClients.forDataDirectory(root.resolve("m1"));
+    }
+
+    private void rotate() throws IOException {
+        var unused = admin().call("POST", "/v1/signing-keys/authority/rotate", null, String.class);
+    }
+
+    private void retire() throws IOException {
+        var unused = admin().call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+    }
+
+    private static SigningKeyGenerations keys(FabricServer server) {
+        return server.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
+    }
+
+    /** Waits until every manager has reached the rotation step and stored a certificate from the new CA. */
+    private void awaitRotated(List<FabricServer> servers, int oldestGeneration) {
+        for (FabricServer server : servers) {
+            awaitRotated(server, root.resolve(server.settings().name()), oldestGeneration);
+        }
+    }
+
+    private static void awaitRotated(FabricServer server, Path dataDirectory, int oldestGeneration) {
+        NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
+        await().atMost(TIMEOUT).until(() -> {
+            TrustBundle trustBundle = node.trustBundle();
+            return keys(server).used() == 2
+                    && keys(server).oldest() == oldestGeneration
+                    && trustBundle.entries().size() == 3 - oldestGeneration
+                    && trustBundle.generationOf(node.certificate()) == 2;
+        });
+    }
+
+    private static String api(FabricServer server) {
+        return "127.0.0.1:" + server.settings().port();
+    }
+
+    private void restart(TestCluster cluster, List<FabricServer> managers, int index) throws IOException {
+        managers.get(index).close();
+        managers.set(index, cluster.run("m" + (index + 1)));
+    }
+
+    private static void awaitFeatureLevel(List<FabricServer> managers) {
+        await().atMost(TIMEOUT)
+                .until(() -> managers.stream()
+                        .allMatch(server ->
+                                server.fabric().view().cluster().orElseThrow().level() >= 2));
+    }
+
+    private static void awaitSameRevision(List<FabricServer> managers) {
+        await().atMost(TIMEOUT)
+                .until(() -> managers.stream()
+                                .map(server -> server.fabric().view().revision())
+                                .distinct()
+                                .count()
+                        == 1);
+    }
+
+    /** Renews a peer's certificate as its agent would, until it is issued by the second CA. */
+    private static void renewCertificate(TestPeer peer) throws IOException {
+        peer.acceptNetmap(peer.awaitNetmap());
+        NodeStore store = peer.store();
+        ControlClient client = NodeClientFactory.of(store);
+        CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
+        await().atMost(TIMEOUT).until(() -> {
+            renewal.renewIfDue();
+            return renewal.caGeneration() == 2;
+        });
+        assertEquals(2, store.trustBundle().generationOf(store.certificate()));
+        var unused = client.call(
+                "POST",
+                "/v1/heartbeat",
+                new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, renewal.caGeneration()),
+                String.class);
+    }
+
+    /** Waits until the server closes a stream that was opened with an old certificate. */
+    private static void awaitStreamEnd(InputStream stream) throws Exception {
+        CompletableFuture.runAsync(() -> {
+                    try (stream) {
+                        stream.transferTo(OutputStream.nullOutputStream());
+                    } catch (IOException e) {
+                        // An aborted stream also counts as ended.
+                    }
+                })
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    private int nodesOnOldCa() throws IOException {
+        String page = admin().call("GET", "/v1/signing-keys", null, String.class);
+        return Json.mapper()
+                .readTree(page)
+                .path("items")
+                .valueStream()
+                .filter(row -> row.path("key").asString().equals("authority"))
+                .mapToInt(row -> row.path("behind").asInt())
+                .sum();
+    }
+
+    @Test
+    void rotationNeedsNoRejoinAndRevokesOldCa() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            List<FabricServer> managers = new ArrayList<>(List.of(
+                    first,
+                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)),
+                    cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1))));
+            awaitFeatureLevel(managers);
+            String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
+            TestPeer onlinePeer = TestPeer.join(root.resolve("there"), oldToken);
+            TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
+            TestPeer stalePeer = TestPeer.join(root.resolve("lost"), oldToken);
+            Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
+            StolenCaAttacker attacker = StolenCaAttacker.steal(first, root.resolve("m1"));
+
+            rotate();
+            restart(cluster, managers, 2);
+            awaitRotated(managers, 1);
+            restart(cluster, managers, 1);
+            awaitSameRevision(managers);
+
+            renewCertificate(onlinePeer);
+            // A peer whose certificate expired while it was offline renews it before receiving any netmap.
+            CertificateRenewer expiredRenewal = new CertificateRenewer(
+                    offlinePeer.store(), NodeClientFactory.of(offlinePeer.store()), InstantSource.system());
+            expiredRenewal.markExpired();
+            assertTrue(expiredRenewal.renewIfDue());
+            assertEquals(2, expiredRenewal.caGeneration());
+            TestPeer latePeer = TestPeer.join(root.resolve("late"), oldToken);
+            assertEquals(
+                    2,
+                    latePeer.store().trustBundle().generationOf(latePeer.store().certificate()));
+            TestPeer newPeer =
+                    TestPeer.join(root.resolve("new"), TestCluster.issueToken(managers.get(2), Role.PEER, 1));
+            newPeer.acceptNetmap(newPeer.awaitNetmap());
+            X509Certificate oldCertificate = stalePeer.store().certificate();
+            TrustBundle overlapBundle = onlinePeer.store().trustBundle();
+            for (FabricServer manager : managers) {
+                assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
+                assertTrue(
+                        attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
+                assertTrue(attacker.canAccessApi(manager, stalePeer.store().tlsKey(), oldCertificate, overlapBundle));
+            }
+            Bytes pinnedCa = OperatorFile.read(file).authority();
+            var unused = ManagerClients.forOperator(file).call("GET", "/v1/nodes", null, String.class);
+            assertNotEquals(pinnedCa, OperatorFile.read(file).authority());
+            assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+            InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
+                    .openStream("/v1/watch");
+            await().atMost(TIMEOUT).until(() -> nodesOnOldCa() == 4);
+
+            retire();
+            awaitStreamEnd(watchStream);
+            awaitRotated(managers, 2);
+            restart(cluster, managers, 0);
+            awaitSameRevision(managers);
+
+            for (TestPeer peer : List.of(onlinePeer, offlinePeer, latePeer, newPeer)) {
+                for (FabricServer manager : managers) {
+                    peer.acceptNetmap(peer.awaitNetmap(api(manager)));
+                }
+                assertEquals(1, peer.store().trustBundle().entries().size());
+                peer.restarted().acceptNetmap(peer.awaitNetmap());
+            }
+            TrustBundle finalBundle = onlinePeer.store().trustBundle();
+            for (FabricServer manager : managers) {
+                assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
+                assertFalse(attacker.canAccessApi(manager, stalePeer.store().tlsKey(), oldCertificate, finalBundle));
+                ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
+                assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
+            }
+            Netmap latest = onlinePeer.acceptNetmap(onlinePeer.awaitNetmap());
+            assertEquals(8, latest.members().size());
+            assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(attacker.forgeNetmap(latest)));
+            assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
+            assertFalse(ManagerClients.forOperator(file)
+                    .call("GET", "/v1/nodes", null, String.class)
+                    .isEmpty());
+            TestPeer lastPeer =
+                    TestPeer.join(root.resolve("last"), TestCluster.issueToken(managers.get(1), Role.PEER, 1));
+            assertEquals(
+                    9, lastPeer.acceptNetmap(lastPeer.awaitNetmap()).members().size());
+        }
+    }
+
+    /** Replaces a lost manager with a new one restored from a backup. */
+    private void restore(FabricServer server, Path dataDirectory, TestCluster cluster, String newName)
+            throws IOException {
+        Path backup = root.resolve(newName + ".backup");
+        try (InputStream in = ManagerClients.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
+            Files.write(backup, in.readAllBytes());
+        }
+        Path key = Files.copy(dataDirectory.resolve("sealing.key"), root.resolve(newName + ".key"));
+        ServerSettings settings = FabricServer.settings(dataDirectory);
+        server.close();
+        TestPeer.deleteRecursively(dataDirectory);
+        BackupRestorer.verify(backup, key, PassphraseProvider.NONE)
+                .execute(cluster.dataDirectory(newName), settings, "root", "test", TestCluster.environment());
+    }
+
+    @Test
+    void restoresBackupsTakenDuringAndAfterRotation() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            awaitFeatureLevel(List.of(first));
+            Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
+            TestPeer offlinePeer = TestPeer.join(root.resolve("away"), TestCluster.issueToken(first, Role.PEER, 1));
+            TestPeer onlinePeer = TestPeer.join(root.resolve("there"), TestCluster.issueToken(first, Role.PEER, 1));
+            rotate();
+            awaitRotated(List.of(first), 1);
+            renewCertificate(onlinePeer);
+
+            restore(first, root.resolve("m1"), cluster, "m2");
+            FabricServer second = cluster.run("m2");
+            for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
+                assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
+            }
+            renewCertificate(offlinePeer);
+            var unused = ManagerClients.forOperator(file)
+                    .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+            awaitRotated(second, root.resolve("m2"), 2);
+
+            restore(second, root.resolve("m2"), cluster, "m3");
+            cluster.run("m3");
+            for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
+                assertEquals(3, peer.acceptNetmap(peer.awaitNetmap()).epoch());
+                assertEquals(1, peer.store().trustBundle().entries().size());
+            }
+        }
+    }
+
+    @Test
+    void rotationContinuesAfterQuorumRecovery() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            awaitFeatureLevel(List.of(first, second));
+            TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));
+            rotate();
+            awaitRotated(List.of(first, second), 1);
+            second.close();
+            first.close();
+
+            try (QuorumRecovery recovery =
+                    QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
+                recovery.execute("root", "test");
+            }
+            FabricServer survivor = cluster.run("m1");
+            renewCertificate(peer);
+            retire();
+            awaitRotated(List.of(survivor), 2);
+            assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
+            assertEquals(1, peer.store().trustBundle().entries().size());
+        }
+    }
+
+    /** Restarts both managers at the same time, so that no running manager carries the rotation step over. */
+    private List<FabricServer> restartAll(TestCluster cluster, List<FabricServer> managers) throws Exception {
+        managers.forEach(FabricServer::close);
+        CompletableFuture<FabricServer> second = CompletableFuture.supplyAsync(() -> {
+            try {
+                return cluster.run("m2");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        FabricServer first = cluster.run("m1");
+        return List.of(first, second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    }
+
+    @Test
+    void rotationSurvivesFullRestartAtEachStep() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            List<FabricServer> managers =
+                    List.of(first, cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)));
+            awaitFeatureLevel(managers);
+            TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));
+
+            rotate();
+            managers = restartAll(cluster, managers);
+            awaitRotated(managers, 1);
+            managers = restartAll(cluster, managers);
+            renewCertificate(peer);
+
+            retire();
+            managers = restartAll(cluster, managers);
+            awaitRotated(managers, 2);
+            managers = restartAll(cluster, managers);
+            peer.acceptNetmap(peer.awaitNetmap());
+            assertEquals(1, peer.store().trustBundle().entries().size());
+            TestPeer lastPeer =
+                    TestPeer.join(root.resolve("p2"), TestCluster.issueToken(managers.get(1), Role.PEER, 1));
+            assertEquals(
+                    4, lastPeer.acceptNetmap(lastPeer.awaitNetmap()).members().size());
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.wgfabric.manager.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Checks that no secret is compared with an early-exit comparison (TS-2025-003). No tool can determine whether a
+ * comparison involves secrets, so this test scans the sources of all published modules and checks each match against an
+ * allowlist.
+ */
+class ConstantTimeComparisonTest {
+    private static final List<String> MODULES =
+            List.of("fabric-api", "fabric-core", "fabric-jgroups", "fabric-agent", "fabric-manager", "javalin-adapter");
+
+    /** Matches array comparisons that return at the first difference. */
+    private static final Pattern EARLY_EXIT_COMPARISON =
+            Pattern.compile("Arrays\\.(equals|compare|mismatch|deepEquals)\\(");
+
+    private static final Pattern SECRET_EQUALS = Pattern.compile(
+            "(?i)(secret|passphrase|credential|private|sealingKey|opened)\\w*(\\(\\))?"
+                    + "(\\.(toArray|hex|text|getEncoded|reveal)\\(\\))?\\.(equals|contentEquals|compareTo|equalsIgnoreCase)\\(");
+
+    private static final Map<String, String> ALLOWED_FILES = Map.of(
+            "Address.java", "addresses are public",
+            "Backup.java", "the magic number of a file",
+            "Bytes.java", "never a secret in clear",
+            "FabricTrust.java", "certificates are public",
+            "NodeStore.java", "certificates are public",
+            "PublicKey.java", "public keys",
+            "Schemas.java", "the parameters of a method",
+            "SecretBytes.java", "the last bytes of an answer, which are its end mark",
+            "Signatures.java", "what all public keys of one kind begin with",
+            "UapiText.java", "the name of a field, not its value");
+
+    private static Map<Path, String> sources() throws IOException {
+        Map<Path, String> sources = new TreeMap<>();
+        for (String module : MODULES) {
+            Path root = Path.of("..", module, "src", "main", "java");
+            try (Stream<Path> files = Files.walk(root)) {
+                for (Path file :
+                        files.filter(f -> f.toString().endsWith(".java")).toList()) {
+                    sources.put(file, Files.readString(file));
+                }
+            }
+        }
+        assertTrue(sources.size() > 150, "all sources are searched, not " + sources.size());
+        return sources;
+    }
+
+    private static Set<String> filesMatching(Pattern pattern) throws IOException {
+        TreeSet<String> files = new TreeSet<>();
+        sources().forEach((file, text) -> {
+            if (pattern.matcher(text).find()) {
+                files.add(String.valueOf(file.getFileName()));
+            }
+        });
+        return files;
+    }
+
+    @Test
+    void earlyExitComparisonsUseOnlyPublicData() throws IOException {
+        Set<String> unlisted = new TreeSet<>(filesMatching(EARLY_EXIT_COMPARISON));
+        assertTrue(unlisted.contains("PublicKey.java"), "the search finds what there is");
+        unlisted.removeAll(ALLOWED_FILES.keySet());
+        assertEquals(Set.of(), unlisted, "is it of secrets? If not, say above of what");
+    }
+
+    @Test
+    void secretsAreNotComparedWithEquals() throws IOException {
+        assertEquals(Set.of(), filesMatching(SECRET_EQUALS));
+        assertTrue(SECRET_EQUALS.matcher("given.secret().equals(other)").find());
+        assertTrue(SECRET_EQUALS.matcher("if (passphrase.contentEquals(text))").find());
+    }
+
+    @Test
+    void credentialsAreComparedInConstantTime() throws IOException {
+        assertEquals(Set.of("OperatorCredential.java"), filesMatching(Pattern.compile("\\bsecretHash\\(\\)")));
+        assertEquals(
+                Set.of("OperatorCredential.java"),
+                filesMatching(Pattern.compile("MessageDigest\\.isEqual\\([^;]*secretHash\\(\\)")));
+        assertTrue(filesMatching(Pattern.compile("MessageDigest\\.isEqual\\(bytes, key\\.bytes\\)"))
+                .contains("PrivateKey.java"));
+    }
+}

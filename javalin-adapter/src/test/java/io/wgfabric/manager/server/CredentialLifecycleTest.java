@@ -1,0 +1,263 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.AtomicFiles;
+import io.wgfabric.agent.CertificateRenewer;
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Operator;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.javalin.http.RestServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests certificate renewal and credential revocation across several running managers. */
+@Tag("integration")
+class CredentialLifecycleTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    private static X509Certificate certificate(Path directory) {
+        try {
+            return new NodeStore(directory).certificate();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void managersAndPeersRenewCertificates() throws Exception {
+        Duration lifetime = Duration.ofSeconds(40);
+        ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(lifetime);
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1", environment);
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
+            Path directory = root.resolve("p1");
+            TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+            List<Path> directories = List.of(
+                    directory,
+                    DataDirectory.nodeDirectory(root.resolve("m1")),
+                    DataDirectory.nodeDirectory(root.resolve("m2")));
+            List<X509Certificate> original = directories.stream()
+                    .map(CredentialLifecycleTest::certificate)
+                    .toList();
+            NodeStore store = new NodeStore(directory);
+            ControlClient client = NodeClientFactory.of(store);
+            CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
+
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> {
+                renewal.renewIfDue();
+                return original.stream().allMatch(old -> isExpired(old, InstantSource.system()));
+            });
+
+            for (int i = 0; i < directories.size(); i++) {
+                assertNotEquals(original.get(i), certificate(directories.get(i)));
+                assertEquals(
+                        original.get(i).getPublicKey(),
+                        certificate(directories.get(i)).getPublicKey());
+            }
+            assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
+            // A new connection to each manager shows that the managers' certificates were renewed too.
+            for (FabricServer server : List.of(first, second)) {
+                String api = server.self().services() == null
+                        ? ""
+                        : server.self().services().api();
+                assertFalse(NodeClientFactory.of(store, List.of(api))
+                        .call("GET", "/v1/netmap", null, String.class)
+                        .isEmpty());
+            }
+            // Restart one manager to force new replication connections.
+            second.close();
+            FabricServer restarted = cluster.run("m2", environment);
+            await().atMost(TIMEOUT)
+                    .until(() -> restarted
+                            .fabric()
+                            .view()
+                            .revision()
+                            .equals(first.fabric().view().revision()));
+        }
+    }
+
+    /** A peer's tunnels work without a valid certificate, and the first manager to come back renews it. */
+    @Test
+    void peerRenewsCertificateThatExpiredDuringOutage() throws Exception {
+        ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer manager = cluster.init("m1", environment);
+            Path directory = root.resolve("p1");
+            TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
+            X509Certificate original = certificate(directory);
+            manager.close();
+            NodeStore store = new NodeStore(directory);
+            CertificateRenewer renewal =
+                    new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
+            await().atMost(TIMEOUT).until(() -> {
+                assertFalse(renewal.renewIfDue(), "nobody is there to ask");
+                return isExpired(original, InstantSource.system());
+            });
+
+            cluster.run("m1", environment);
+            await().atMost(TIMEOUT).until(renewal::renewIfDue);
+
+            X509Certificate renewed = certificate(directory);
+            assertNotEquals(original, renewed);
+            assertEquals(original.getPublicKey(), renewed.getPublicKey());
+            assertFalse(NodeClientFactory.of(store)
+                    .call("GET", "/v1/netmap", null, String.class)
+                    .isEmpty());
+        }
+    }
+
+    /** Simulates an outage of all managers that outlasts their certificates. */
+    @Test
+    void clusterRestartsAfterAllManagerCertificatesExpire() throws Exception {
+        InstantSource futureClock = () -> InstantSource.system()
+                .instant()
+                .plus(CertificateAuthority.NODE_CERT_LIFETIME)
+                .plus(Duration.ofHours(1));
+        ServerEnvironment defaults = TestCluster.environment();
+        ServerEnvironment futureEnvironment = new ServerEnvironment(
+                RestServer.FRONT, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();
+            first.close();
+            Path directory = DataDirectory.nodeDirectory(root.resolve("m1"));
+            Path secondDirectory = DataDirectory.nodeDirectory(root.resolve("m2"));
+            assertTrue(isExpired(certificate(directory), futureClock)
+                    && isExpired(certificate(secondDirectory), futureClock));
+
+            CompletableFuture<FabricServer> secondStart = CompletableFuture.supplyAsync(() -> {
+                try {
+                    return cluster.run("m2", futureEnvironment);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+            FabricServer restarted = cluster.run("m1", futureEnvironment);
+            secondStart.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+
+            assertFalse(isExpired(certificate(directory), futureClock)
+                    || isExpired(certificate(secondDirectory), futureClock));
+            assertEquals(2, restarted.fabric().log().status().voters().size());
+        }
+    }
+
+    private static boolean isExpired(X509Certificate certificate, InstantSource clock) {
+        return certificate.getNotAfter().toInstant().isBefore(clock.instant());
+    }
+
+    @Test
+    void otherManagerRejectsRemovedNode() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            Path directory = root.resolve("p1");
+            TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+            NodeId peerId = peer.id();
+            await().atMost(TIMEOUT)
+                    .until(() -> second.fabric().view().node(peerId).isPresent());
+            String api = second.self().services() == null
+                    ? ""
+                    : second.self().services().api();
+            ControlClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api));
+            try (InputStream stream = client.openStream("/v1/watch")) {
+                submit(first, new Command.RemoveNode(peer.id(), "test"));
+                String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+                assertTrue(received.contains("removed"), "the stream ended, and said why");
+            }
+            ControlException error =
+                    assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
+            assertEquals("node-removed", error.slug());
+        }
+    }
+
+    @Test
+    void allManagersRejectRevokedOperator() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            OperatorCredential credential = OperatorCredential.generate();
+            await().atMost(TIMEOUT)
+                    .until(() -> first.fabric().view().cluster().orElseThrow().level() >= 2);
+            submit(
+                    first,
+                    new Command.CreateOperator(
+                            new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
+            Path file = root.resolve("second.json");
+            OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(root.resolve("m1")));
+            for (FabricServer server : List.of(first, second)) {
+                String api = server.self().services() == null
+                        ? ""
+                        : server.self().services().api();
+                AtomicFiles.write(
+                        file,
+                        Json.mapper()
+                                .writeValueAsBytes(new OperatorFile(
+                                        adminFile.cluster(),
+                                        List.of(api),
+                                        adminFile.authority(),
+                                        credential.reveal())));
+                ControlClient client = ManagerClients.forOperator(file);
+                await().atMost(TIMEOUT)
+                        .ignoreException(ControlException.class)
+                        .until(() -> !client.call("GET", "/v1/tokens", null, String.class)
+                                .isEmpty());
+                if (server == second) {
+                    submit(first, new Command.RevokeOperator(credential.id()));
+                    ControlException error =
+                            await().atMost(TIMEOUT).until(() -> listTokensError(client), e -> e.status() == 401);
+                    assertTrue(String.valueOf(error.getMessage()).contains("revoked"), error.getMessage());
+                }
+            }
+        }
+    }
+
+    private static ControlException listTokensError(ControlClient client) {
+        try {
+            client.call("GET", "/v1/tokens", null, String.class);
+            return new ControlException(200, "ok", "");
+        } catch (ControlException e) {
+            return e;
+        }
+    }
+
+    private static void submit(FabricServer server, Command command) {
+        server.fabric()
+                .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+}

@@ -1,0 +1,180 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.wal.WriteAheadLog;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Tests rolling upgrades of managers, and that a manager whose version is too old reports it and stays out. */
+@Timeout(120)
+@Tag("integration")
+class FeatureLevelUpgradeTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster cluster;
+
+    private final ServerEnvironment oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
+
+    @BeforeEach
+    void setUp() {
+        cluster = new TestCluster(root);
+    }
+
+    @AfterEach
+    void tearDown() {
+        cluster.close();
+    }
+
+    private static int level(FabricServer server) {
+        return server.fabric().view().cluster().map(Cluster::level).orElseThrow();
+    }
+
+    /** Waits until the manager has reconnected and published its new feature level. */
+    private static void awaitUpgraded(FabricServer server) {
+        await().until(() -> server.fabric().log().status().connected().size() == 3);
+        // Wait longer than the command timeout, after which the manager resubmits its feature level.
+        await().atMost(ReplicatedFabric.TIMEOUT.multipliedBy(3))
+                .until(() ->
+                        Objects.requireNonNull(server.self().services()).maxFeatureLevel() == FeatureLevels.LATEST);
+    }
+
+    @Test
+    void newClusterStartsAtLatestLevel() throws Exception {
+        assertEquals(FeatureLevels.LATEST, level(cluster.init("m1")));
+    }
+
+    @Test
+    void levelRisesOnlyAfterAllManagersUpgrade() throws Exception {
+        FabricServer first = cluster.init("m1", oldVersion);
+        String token = TestCluster.issueToken(first, Role.MGMT, 4);
+        List<FabricServer> servers = new ArrayList<>(
+                List.of(first, cluster.join("m2", token, oldVersion), cluster.join("m3", token, oldVersion)));
+        assertEquals(FeatureLevels.INITIAL, level(first));
+
+        for (int i = 0; i < 3; i++) {
+            assertEquals(FeatureLevels.INITIAL, level(servers.get(2)), "before the upgrade of m" + (i + 1));
+            ControlException tooEarly = assertThrows(ControlException.class, this::rotateSealingKey);
+            assertEquals("level-too-low", tooEarly.slug());
+            assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());
+            servers.get(i).close();
+            FabricServer upgraded = cluster.run("m" + (i + 1));
+            servers.set(i, upgraded);
+            awaitUpgraded(upgraded);
+        }
+
+        for (FabricServer server : servers) {
+            await().until(() -> level(server) == FeatureLevels.LATEST);
+        }
+        rotateSealingKey();
+        FabricServer manager = servers.get(0);
+        assertTrue(manager.fabric().view().audit().stream()
+                .anyMatch(entry -> entry.action().equals("raise-level")
+                        && entry.outcome().equals("accepted")
+                        && entry.actor().kind() == Actor.Kind.SYSTEM));
+
+        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m4", token, oldVersion));
+        assertEquals("level-too-low", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m4")));
+        assertEquals(2, manager.fabric().view().tokens().iterator().next().used());
+
+        servers.get(2).close();
+        IOException tooOld = assertThrows(IOException.class, () -> runOldVersion("m3"));
+        assertTrue(String.valueOf(tooOld.getMessage()).contains("software is too old"), tooOld.getMessage());
+    }
+
+    /** Submits a command that requires feature level 2. */
+    private void rotateSealingKey() throws IOException {
+        ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("POST", "/v1/sealing-key/rotate", null, Void.class);
+    }
+
+    /**
+     * Starts a manager with an old version. It fails either while replaying its log or on receiving new entries; both
+     * cases throw an IOException.
+     */
+    private void runOldVersion(String name) throws IOException {
+        try {
+            cluster.run(name, oldVersion);
+        } catch (io.wgfabric.core.log.LogException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    @Test
+    void unknownCommandInLogFailsStartup() throws Exception {
+        FabricServer server = cluster.init("m1");
+        Node self = server.self();
+        ManagerServices services = Objects.requireNonNull(self.services());
+        assertEquals(FeatureLevels.LATEST, services.maxFeatureLevel());
+        server.close();
+        NodeStore.Identity identity =
+                new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory("m1"))).identity();
+        appendUnknownCommand(cluster.dataDirectory("m1").resolve("raft"), identity.cluster() + "/" + identity.node());
+
+        StringWriter err = new StringWriter();
+        CommandLine commandLine = FabricCommand.commandLine().setErr(new PrintWriter(err));
+        int status = commandLine.execute(
+                "server", "run", "--data", cluster.dataDirectory("m1").toString());
+
+        assertEquals(1, status);
+        String text = err.toString().strip();
+        assertEquals(1, text.lines().count(), text);
+        assertTrue(text.contains("software is too old") && text.contains("'fold-space/3'"), text);
+    }
+
+    /** Appends a committed entry with a command that only a newer version knows. */
+    private static void appendUnknownCommand(Path raft, String owner) throws IOException {
+        try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
+            PersistentState restored = log.persistentState();
+            RaftEntry last = restored.entries().get(restored.entries().size() - 1);
+            byte[] known = StateCodec.encode(new CommandEnvelope(
+                    Instant.EPOCH,
+                    Actor.system("newer"),
+                    new io.wgfabric.api.RequestId("newer"),
+                    new InternalCommand.RaiseLevel(3)));
+            byte[] unknown = new String(known, StandardCharsets.UTF_8)
+                    .replace("raise-level/1", "fold-space/3")
+                    .getBytes(StandardCharsets.UTF_8);
+            RaftEntry entry = new RaftEntry(last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, 0, 0, unknown);
+            log.append(List.of(entry), entry.index());
+        }
+    }
+}

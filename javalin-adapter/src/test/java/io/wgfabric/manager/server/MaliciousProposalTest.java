@@ -1,0 +1,94 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.TokenId;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.state.CommandEnvelope;
+import io.wgfabric.core.state.FeatureLevels;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests how an honest leader handles forged and malformed proposals from a compromised manager. */
+@Timeout(300)
+class MaliciousProposalTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    private static AuditEntry lastAuditEntry(FabricServer server) {
+        List<AuditEntry> audit =
+                server.fabric().freshView().toCompletableFuture().join().audit();
+        return audit.get(audit.size() - 1);
+    }
+
+    private static byte[] revokeTokenEntry(String requestId, String claimedManager) {
+        return StateCodec.encode(new CommandEnvelope(
+                Instant.EPOCH,
+                Actor.system("test"),
+                new RequestId(requestId),
+                new Command.RevokeToken(TokenId.of(1), false),
+                Instant.EPOCH,
+                claimedManager));
+    }
+
+    @Test
+    void auditsRealProposerAndRejectsMalformedEntry() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer first = cluster.init("m1");
+            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            await().atMost(TIMEOUT)
+                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
+            await().atMost(TIMEOUT)
+                    .until(() -> first.fabric().log().status().voters().size() == 2
+                            && second.fabric().log().status().leader() != null);
+            boolean firstLeads = first.fabric().log().status().role() == LogStatus.Role.LEADER;
+            FabricServer leader = firstLeads ? first : second;
+            FabricServer attacker = firstLeads ? second : first;
+            String leaderId = leader.self().id().text();
+
+            attacker.fabric()
+                    .log()
+                    .append(revokeTokenEntry("forged", leaderId), TIMEOUT)
+                    .toCompletableFuture()
+                    .join();
+            AuditEntry entry = lastAuditEntry(leader);
+            assertEquals("forged", entry.request().text());
+            assertEquals(attacker.self().id().text(), entry.manager());
+
+            byte[] malformed = "no command".getBytes(StandardCharsets.UTF_8);
+            assertThrows(
+                    CompletionException.class,
+                    () -> attacker.fabric()
+                            .log()
+                            .append(malformed, Duration.ofSeconds(2))
+                            .toCompletableFuture()
+                            .join());
+            leader.fabric()
+                    .log()
+                    .append(revokeTokenEntry("own", leaderId), TIMEOUT)
+                    .toCompletableFuture()
+                    .join();
+            assertEquals(leaderId, lastAuditEntry(attacker).manager());
+            assertNull(leader.fabric().haltCause());
+        }
+    }
+}

@@ -1,0 +1,224 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.Node;
+import io.wgfabric.api.Role;
+import io.wgfabric.javalin.http.RestServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Tests changes of manager addresses. Each manager has its own address in 127.0.0.0/8, and all use the same ports. */
+@Tag("integration")
+final class ManagerAddressChangeTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    /** The ports shared by all managers, as if each had its own machine. */
+    private final ServerSettings ports = TestCluster.settings("any");
+
+    private final int site = ThreadLocalRandom.current().nextInt(1, 200);
+
+    /** The progress messages that the managers printed while waiting. */
+    private final ConcurrentLinkedQueue<String> progressMessages = new ConcurrentLinkedQueue<>();
+
+    private final ServerEnvironment environment = new ServerEnvironment(
+            RestServer.FRONT,
+            ReplicatedLogFactory::jgroups,
+            TestCluster.environment().agentLauncher(),
+            TestCluster.environment().clock(),
+            progressMessages::add);
+
+    private ServerSettings settings(int manager, int subnet) {
+        String host = "127." + site + "." + subnet + "." + manager;
+        return new ServerSettings(
+                "m" + manager,
+                host,
+                ports.port(),
+                host,
+                ports.port(),
+                ports.replicationPort(),
+                ports.wireguardPort(),
+                ports.sparePort(),
+                0,
+                "wgf0",
+                false);
+    }
+
+    private Path dataDirectory(int manager) {
+        return root.resolve("m" + manager);
+    }
+
+    /** Starts all three managers concurrently and waits until they are serving. */
+    private List<FabricServer> runAll(int subnet, List<HostPort> managers) {
+        List<CompletableFuture<FabricServer>> starting = new ArrayList<>();
+        for (int i = 1; i <= 3; i++) {
+            int manager = i;
+            starting.add(CompletableFuture.supplyAsync(
+                    () -> {
+                        try {
+                            return FabricServer.run(
+                                    dataDirectory(manager), settings(manager, subnet), managers, environment);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    },
+                    task -> new Thread(task, "start-m" + manager).start()));
+        }
+        return starting.stream().map(CompletableFuture::join).toList();
+    }
+
+    private static List<String> publishedApis(FabricServer server) {
+        return server.fabric().view().managers().stream()
+                .map(Node::services)
+                .filter(Objects::nonNull)
+                .map(ManagerServices::api)
+                .sorted()
+                .toList();
+    }
+
+    private List<HostPort> apiAddresses(int subnet) {
+        return List.of(
+                settings(1, subnet).apiAddress(),
+                settings(2, subnet).apiAddress(),
+                settings(3, subnet).apiAddress());
+    }
+
+    @Test
+    void managersReconnectAfterAllAddressesChange() throws Exception {
+        List<FabricServer> before = new ArrayList<>();
+        before.add(FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment));
+        String token = TestCluster.issueToken(before.get(0), Role.MGMT, 2);
+        before.add(FabricServer.join(dataDirectory(2), settings(2, 1), token, environment));
+        before.add(FabricServer.join(dataDirectory(3), settings(3, 1), token, environment));
+        before.forEach(FabricServer::close);
+        List<HostPort> moved = apiAddresses(2);
+
+        List<FabricServer> after = runAll(2, moved);
+
+        List<String> expected = moved.stream().map(HostPort::toString).toList();
+        for (FabricServer server : after) {
+            await().atMost(TIMEOUT).until(() -> publishedApis(server).equals(expected));
+        }
+        for (int i = 1; i <= 3; i++) {
+            Path addressFile = dataDirectory(i).resolve("managers.json");
+            await().atMost(TIMEOUT).until(() -> !Files.readString(addressFile).contains("127." + site + ".1."));
+        }
+        after.forEach(FabricServer::close);
+
+        List<FabricServer> restarted = runAll(2, List.of());
+
+        assertEquals(expected, publishedApis(restarted.get(0)), "they were told once");
+        restarted.forEach(FabricServer::close);
+    }
+
+    @Test
+    void waitingManagerReportsMissingManagers() throws Exception {
+        FabricServer first = FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
+        FabricServer second = FabricServer.join(
+                dataDirectory(2), settings(2, 1), TestCluster.issueToken(first, Role.MGMT, 1), environment);
+        second.close();
+        first.close();
+
+        CompletableFuture<FabricServer> starting = CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return FabricServer.run(dataDirectory(1), settings(1, 1), environment);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                task -> new Thread(task, "start-m1").start());
+        String line = "waiting for a majority of the managers: m2 at "
+                + new HostPort(settings(2, 1).advertise(), ports.replicationPort())
+                + "; start them, or say where they are now: fabric server run --manager HOST";
+        await().atMost(TIMEOUT).until(() -> progressMessages.contains(line));
+
+        FabricServer restarted = FabricServer.run(dataDirectory(2), settings(2, 1), environment);
+        starting.join().close();
+        restarted.close();
+    }
+
+    @Test
+    void joinWaitsForManagerAtHintedAddress() throws Exception {
+        FabricServer first = FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
+        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        first.close();
+
+        CompletableFuture<FabricServer> joining = CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return FabricServer.join(
+                                dataDirectory(2),
+                                settings(2, 2),
+                                token,
+                                List.of(settings(1, 2).apiAddress()),
+                                environment);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                task -> new Thread(task, "join-m2").start());
+        await().atMost(TIMEOUT)
+                .until(() -> progressMessages.stream()
+                        .anyMatch(line -> line.startsWith(
+                                "waiting for a manager at " + settings(1, 2).apiAddress() + ", "
+                                        + settings(1, 1).apiAddress())));
+        FabricServer moved = FabricServer.run(dataDirectory(1), settings(1, 2), environment);
+
+        try (FabricServer second = joining.join()) {
+            assertEquals("m2", second.self().name().text());
+        }
+        moved.close();
+    }
+
+    /** Uses a separate process, because a custom hosts file can be set only at JVM startup. */
+    @Test
+    void waitsForHostNameAndFollowsDnsChanges() throws Exception {
+        try (ManagerProcess manager = new ManagerProcess(root, "m1")) {
+            manager.init(Map.of());
+            manager.kill();
+            Path hosts = Files.writeString(root.resolve("hosts"), "127.0.0.1 localhost\n");
+            Map<String, String> variables = Map.of(
+                    "JAVA_TOOL_OPTIONS",
+                    "-Djdk.net.hosts.file=" + hosts + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0");
+
+            manager.run(variables, "waiting for an address of m1.example.net", "--advertise=m1.example.net");
+            Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.1 m1.example.net\n");
+            manager.awaitOutput("serves again");
+
+            ControlClient operator = ManagerClients.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
+            operator.setManagers(List.of(manager.api()));
+            awaitEndpoint(operator, "192.0.2.1");
+            Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.7 m1.example.net\n");
+            awaitEndpoint(operator, "192.0.2.7");
+        }
+    }
+
+    private static void awaitEndpoint(ControlClient operator, String address) {
+        await().atMost(TIMEOUT)
+                .until(() -> operator.call("GET", "/v1/nodes/m1", null, JsonNode.class)
+                        .toString()
+                        .contains("\"" + address + "\""));
+    }
+}

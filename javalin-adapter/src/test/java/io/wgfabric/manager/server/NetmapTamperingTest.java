@@ -1,0 +1,356 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.JoinToken;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.SignedDelta;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.manager.server.CompromisedManagerProxy.StreamInterceptor;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests a real agent against a compromised manager that tampers with netmaps. The agent's tunnels must stay unchanged
+ * during the attack and catch up once it ends.
+ */
+@Timeout(300)
+@Tag("integration")
+class NetmapTamperingTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    private final AtomicInteger interceptions = new AtomicInteger();
+    private final RecordingBackend backend = new RecordingBackend();
+
+    @SuppressWarnings("NullAway.Init")
+    private FabricServer server;
+
+    @SuppressWarnings("NullAway.Init")
+    private CompromisedManagerProxy proxy;
+
+    @SuppressWarnings("NullAway.Init")
+    private ControlClient operator;
+
+    @SuppressWarnings("NullAway.Init")
+    private NodeStore node;
+
+    @SuppressWarnings("NullAway.Init")
+    private Agent agent;
+
+    /**
+     * A fake WireGuard backend that records changes. It reports no interfaces, so every pass applies the full
+     * configuration.
+     */
+    private static final class RecordingBackend implements WireGuardBackend {
+        /** The peers of each full configuration that differs from the previous one. */
+        private final List<Set<String>> plans = new CopyOnWriteArrayList<>();
+
+        private final AtomicInteger reads = new AtomicInteger();
+
+        @Override
+        public ActualNetwork read() {
+            reads.incrementAndGet();
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        }
+
+        @Override
+        public void apply(List<NetworkChange> changes) {
+            Set<String> peers = new TreeSet<>();
+            for (NetworkChange change : changes) {
+                if (change instanceof NetworkChange.SetPrivateKey fullConfig) {
+                    // Record addresses separately from peers, because a pair without a session moves to a relay after 5
+                    // s.
+                    fullConfig.peers().forEach(peer -> {
+                        peers.add(peer.key() + " " + peer.endpoint());
+                        peer.allowedIps().forEach(prefix -> peers.add(prefix.toString()));
+                    });
+                } else if (change instanceof NetworkChange.PeerChange) {
+                    peers.add(change.toString());
+                }
+            }
+            if (!changes.isEmpty()
+                    && (plans.isEmpty() || !plans.get(plans.size() - 1).equals(peers))) {
+                plans.add(peers);
+            }
+        }
+
+        @Override
+        public void tearDown() {
+            plans.add(Set.of("torn down"));
+        }
+
+        @Override
+        public String description() {
+            return "none";
+        }
+
+        boolean hasPeer(PublicKey key) {
+            return !plans.isEmpty()
+                    && plans.get(plans.size() - 1).stream().anyMatch(change -> change.contains(key.toString()));
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        int advertisedPort = TestCluster.freePort();
+        int upstreamPort = TestCluster.freePort();
+        ServerSettings defaults = TestCluster.settings("m1");
+        ServerSettings settings = new ServerSettings(
+                "m1",
+                "127.0.0.1",
+                advertisedPort,
+                "127.0.0.1",
+                upstreamPort,
+                defaults.replicationPort(),
+                defaults.wireguardPort(),
+                defaults.sparePort(),
+                0,
+                "wgf0",
+                false);
+        server = FabricServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());
+        proxy = new CompromisedManagerProxy(new NodeStore(root.resolve("m1/node")), advertisedPort, upstreamPort);
+        operator = ManagerClients.forDataDirectory(root.resolve("m1"));
+        operator.setManagers(List.of("127.0.0.1:" + upstreamPort));
+        node = new NodeStore(root.resolve("peer"));
+        JoinClient.join(
+                node,
+                new JoinClient.JoinOptions(
+                        TestCluster.issueToken(server, Role.PEER, 1),
+                        Role.PEER,
+                        new NodeName("peer"),
+                        null,
+                        TestCluster.freePort(),
+                        TestCluster.freePort(),
+                        "127.0.0.1",
+                        null));
+        proxy.impersonate(node);
+        agent = Agent.start(node, List.of(), backend);
+        PublicKey first = addPeer();
+        await().atMost(TIMEOUT).until(() -> backend.hasPeer(first));
+    }
+
+    @AfterEach
+    void stop() {
+        agent.close();
+        proxy.close();
+        server.close();
+    }
+
+    private PublicKey addPeer() {
+        NodeKeys keys = new NodeKeys(key(), key());
+        JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, Role.PEER, 1));
+        server.fabric()
+                .submit(
+                        Actor.system("test"),
+                        new RequestId(UUID.randomUUID().toString()),
+                        new InternalCommand.JoinNode(
+                                token.id(),
+                                NodeId.of(RANDOM.nextLong()),
+                                Role.PEER,
+                                null,
+                                keys,
+                                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                                null))
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+        return keys.main();
+    }
+
+    private static PublicKey key() {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        RANDOM.nextBytes(bytes);
+        return PublicKey.of(bytes);
+    }
+
+    private JsonNode peerRow() {
+        return operator.call("GET", "/v1/nodes/peer", null, JsonNode.class);
+    }
+
+    private long rejectedCount() {
+        return peerRow().path("refused").asLong(0);
+    }
+
+    /**
+     * Returns an interceptor that replaces every netmap line.
+     *
+     * @param replacement computes the replacement line
+     */
+    private StreamInterceptor replacing(UnaryOperator<String> replacement) {
+        return (line, out) -> {
+            interceptions.incrementAndGet();
+            StreamInterceptor.send(replacement.apply(line), out);
+        };
+    }
+
+    /**
+     * Asserts that tampered updates leave the tunnels unchanged, and that the agent catches up when tampering stops.
+     */
+    private void assertAgentResists(String attack, StreamInterceptor interceptor, boolean expectRejection) {
+        List<Set<String>> plansBefore = List.copyOf(backend.plans);
+        long rejectedBefore = rejectedCount();
+        interceptions.set(0);
+        proxy.setInterceptor(interceptor);
+        List<PublicKey> newKeys = new ArrayList<>(List.of(addPeer()));
+        await(attack).atMost(TIMEOUT).until(() -> interceptions.get() > 0);
+        newKeys.add(addPeer());
+        await(attack).atMost(TIMEOUT).until(() -> interceptions.get() > 2);
+        if (expectRejection) {
+            await(attack).atMost(TIMEOUT).until(() -> rejectedCount() > rejectedBefore);
+        }
+        int readsBefore = backend.reads.get();
+        await(attack).atMost(TIMEOUT).until(() -> backend.reads.get() > readsBefore + 1);
+        assertEquals(plansBefore, backend.plans, attack + ": the tunnels were touched");
+
+        proxy.setInterceptor(StreamInterceptor.NONE);
+        await(attack).atMost(TIMEOUT).until(() -> newKeys.stream().allMatch(backend::hasPeer));
+    }
+
+    @Test
+    void rejectsAlteredDeltas() {
+        assertAgentResists(
+                "altered",
+                replacing(line -> line.startsWith("{\"signature\"")
+                        ? line.replaceFirst("\"mainPort\":\\d+", "\"mainPort\":4500")
+                        : line.replaceFirst("\\.[A-Za-z0-9_-]{4}", ".AAAA")),
+                true);
+    }
+
+    @Test
+    void rejectsForgedDeltas() {
+        ClusterId cluster = agent.identity().cluster();
+        CertificateAuthority attackerCa = CertificateAuthority.create(cluster, KeyPairs.generateP256(), Instant.now());
+        KeyPair keyPair = KeyPairs.generateEd25519();
+        NetmapSigner forger = new NetmapSigner(
+                keyPair.getPrivate(),
+                attackerCa.issueNetmapSigner(cluster, 1, keyPair.getPublic(), Instant.now()),
+                attackerCa.certificate());
+        assertAgentResists(
+                "forged",
+                replacing(line -> line.startsWith("{\"signature\"")
+                        ? forger.sign(Json.mapper()
+                                        .readValue(SignedDelta.parse(line).payload(), NetmapDelta.class))
+                                .line()
+                        : line),
+                true);
+    }
+
+    @Test
+    void rejectsReplayedDeltasAndNetmaps() throws IOException {
+        String delta = proxy.upstreamLines().get(0);
+        assertTrue(delta.startsWith("{\"signature\""), delta);
+        assertAgentResists("replayed", replacing(line -> delta), true);
+        String oldNetmap = node.netmap().orElseThrow().base();
+        assertAgentResists("old", replacing(line -> "{\"netmap\":\"" + oldNetmap + "\"}"), true);
+    }
+
+    @Test
+    void rejectsNetmapOfAnotherCluster() {
+        try (EmbeddedFabric otherCluster = EmbeddedFabric.inMemory(TestCluster.pools())) {
+            String foreign =
+                    otherCluster.netmaps().signed(otherCluster.fabric().view()).orElseThrow();
+            assertAgentResists("foreign", replacing(line -> "{\"netmap\":\"" + foreign + "\"}"), true);
+        }
+    }
+
+    @Test
+    void ignoresTruncatedLinesAndAbortedStreams() {
+        assertAgentResists("truncated", replacing(line -> line.substring(0, line.length() / 2)), false);
+        assertAgentResists(
+                "cut",
+                (line, out) -> {
+                    interceptions.incrementAndGet();
+                    out.write(line.substring(0, line.length() - 30).getBytes(StandardCharsets.UTF_8));
+                    out.flush();
+                    throw new IOException("cut");
+                },
+                false);
+    }
+
+    @Test
+    void ignoresReorderedDeltas() {
+        AtomicReference<String> heldLine = new AtomicReference<>("");
+        assertAgentResists(
+                "reordered",
+                (line, out) -> {
+                    interceptions.incrementAndGet();
+                    String delta = line.startsWith("{\"signature\"") ? line : "";
+                    String previousDelta = heldLine.getAndSet(delta);
+                    if (!previousDelta.isEmpty() && !previousDelta.equals(line) && !delta.isEmpty()) {
+                        StreamInterceptor.send(line, out);
+                        StreamInterceptor.send(previousDelta, out);
+                    }
+                    if (interceptions.get() > 1) {
+                        throw new IOException("so that the agent asks again");
+                    }
+                },
+                false);
+    }
+
+    /** The attacker withholds all updates instead of forging any. */
+    @Test
+    void reportsDriftWhenUpdatesAreWithheld() {
+        proxy.setInterceptor((line, out) -> interceptions.incrementAndGet());
+        PublicKey newKey = addPeer();
+        await().atMost(Duration.ofSeconds(90))
+                .until(() -> peerRow().path("drift").asString("").contains("should have"));
+        assertTrue(interceptions.get() > 0);
+        assertEquals(false, backend.hasPeer(newKey));
+
+        proxy.setInterceptor(StreamInterceptor.NONE);
+        addPeer();
+        await().atMost(TIMEOUT).until(() -> backend.hasPeer(newKey));
+        await().atMost(TIMEOUT).until(() -> peerRow().path("drift").isMissingNode());
+    }
+}

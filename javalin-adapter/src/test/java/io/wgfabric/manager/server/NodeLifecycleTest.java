@@ -1,0 +1,169 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.javalin.cli.FabricCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Tests the CLI commands that approve, quarantine and remove a node. */
+@Timeout(120)
+@Tag("integration")
+class NodeLifecycleTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster cluster;
+
+    @BeforeEach
+    void start() throws IOException {
+        cluster = new TestCluster(root);
+        FabricServer server = cluster.init("m1");
+        await().atMost(Duration.ofSeconds(30))
+                .until(() ->
+                        server.fabric().view().cluster().map(Cluster::level).orElse(0) == FeatureLevels.LATEST);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private String runCli(int expectedExit, String... arguments) {
+        List<String> allArguments = new ArrayList<>(List.of(arguments));
+        allArguments.addAll(List.of("--data", cluster.dataDirectory("m1").toString()));
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int status = FabricCommand.commandLine()
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(allArguments.toArray(String[]::new));
+        assertEquals(expectedExit, status, err.toString());
+        return out.toString() + err;
+    }
+
+    private JsonNode json(String... arguments) {
+        List<String> allArguments = new ArrayList<>(List.of(arguments));
+        allArguments.addAll(List.of("-o", "json"));
+        return Json.mapper().readTree(runCli(0, allArguments.toArray(String[]::new)));
+    }
+
+    @Test
+    void nodeStaysPendingUntilApproved() throws Exception {
+        JsonNode token = json("token", "create", "--role", "peer", "--needs-approval");
+        assertTrue(token.path("needsApproval").asBoolean());
+        TestPeer peer = TestPeer.join(root.resolve("web-1"), token.path("token").asString());
+
+        ControlException pendingError = assertThrows(ControlException.class, peer::fetchNetmap);
+        assertEquals("node-pending", pendingError.slug());
+        assertTrue(String.valueOf(pendingError.getMessage()).endsWith("fabric node approve web-1"));
+        assertEquals("pending", json("node", "show", "web-1").path("status").asString());
+        assertTrue(runCli(0, "status").contains("1 pending"));
+
+        assertEquals("Node web-1 is approved.\n", runCli(0, "node", "approve", "web-1"));
+
+        assertTrue(peer.restarted()
+                .acceptNetmap(peer.fetchNetmap())
+                .member(peer.id())
+                .isPresent());
+        assertTrue(runCli(1, "node", "approve", "web-1").contains("does not wait for approval"));
+    }
+
+    @Test
+    void timedQuarantineExpires() throws Exception {
+        JsonNode token = json("token", "create", "--role", "peer");
+        TestPeer peer = TestPeer.join(root.resolve("web-1"), token.path("token").asString());
+
+        runCli(0, "node", "quarantine", "web-1", "--reason", "odd traffic", "--for", "2s");
+
+        assertEquals(
+                "node-quarantined",
+                assertThrows(ControlException.class, peer::fetchNetmap).slug());
+        await().atMost(Duration.ofSeconds(30))
+                .until(() ->
+                        !json("node", "show", "web-1").path("status").asString().equals("quarantined"));
+        assertTrue(runCli(0, "audit").contains("end-quarantine"));
+    }
+
+    @Test
+    void removedNodeIsListedWithReason() throws Exception {
+        JsonNode token = json("token", "create", "--role", "peer", "--ephemeral", "--grace", "10m");
+        assertEquals(600, token.path("graceSeconds").asInt());
+        TestPeer.join(root.resolve("web-1"), token.path("token").asString());
+
+        runCli(0, "node", "remove", "web-1", "--reason", "disk died");
+
+        assertEquals(1, json("node", "list").size());
+        assertEquals(2, json("node", "list", "--all").size());
+        JsonNode row = json("node", "show", "web-1");
+        assertEquals("removed", row.path("status").asString());
+        assertEquals("disk died", row.path("cause").asString());
+        assertEquals(
+                "web-1",
+                json("token", "show", token.path("id").asString())
+                        .path("lineage")
+                        .get(0)
+                        .path("name")
+                        .asString());
+    }
+
+    /** A stolen machine must not be able to rejoin with its old token. */
+    @Test
+    void removalRevokesJoinTokenUnlessKept() throws Exception {
+        JsonNode token = json("token", "create", "--role", "peer", "--uses", "5");
+        String tokenText = token.path("token").asString();
+        TestPeer.join(root.resolve("web-1"), tokenText);
+        TestPeer.join(root.resolve("web-2"), tokenText);
+
+        assertEquals("Node web-1 is removed.\n", runCli(0, "node", "remove", "web-1", "--keep-token"));
+        TestPeer.join(root.resolve("again"), tokenText);
+
+        runCli(0, "node", "remove", "web-2", "--reason", "stolen");
+        assertEquals(
+                "token-revoked",
+                assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("web-2b"), tokenText))
+                        .slug());
+        assertEquals(2, json("node", "list").size());
+    }
+
+    @Test
+    void tokenCreatePrintsNotBeforeTime() {
+        String text = runCli(
+                0,
+                "token",
+                "create",
+                "--role",
+                "peer",
+                "--not-before",
+                "2126-03-01T09:00:00+01:00",
+                "--needs-approval");
+
+        assertTrue(text.contains("from 2126-03-01T08:00:00Z on"), text);
+        assertTrue(text.contains("fabric node approve NODE"), text);
+        assertTrue(runCli(2, "token", "create", "--role", "peer", "--not-before", "tomorrow")
+                .contains("2026-03-01T08:00:00Z"));
+        assertTrue(runCli(1, "token", "create", "--role", "mgmt", "--needs-approval")
+                .contains("a manager has the cluster's secrets"));
+    }
+}

@@ -1,0 +1,445 @@
+package io.wgfabric.manager.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.backup.Backup;
+import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.logging.Logger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Scans all output of managers, a peer and an operator for leaked secrets (compare CVE-2023-47390, secrets in logs). A
+ * harmless marker is registered like a secret, as a positive control that the scan would detect a leak.
+ */
+@Timeout(300)
+class SecretLeakTest {
+    private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
+
+    /** The positive control for metrics. They contain no caller input, so the scan must find a built-in metric. */
+    private static final String METRICS_MARKER = "fabric_refusals_total{reason=\"token-malformed\"}";
+
+    private static final String HEADERS_END = "\n\n";
+
+    private final SecretScanner scanner = new SecretScanner();
+    private final String marker = "control-" + randomHex(8);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster cluster;
+
+    @SuppressWarnings("NullAway.Init")
+    private CapturedLog log;
+
+    @BeforeEach
+    void setUp() {
+        cluster = new TestCluster(root);
+        // Start capturing after creating the cluster, whose static initializer silences the library loggers.
+        log = CapturedLog.start();
+        scanner.register("control", marker);
+        scanner.register("control of metrics", METRICS_MARKER);
+    }
+
+    @AfterEach
+    void tearDown() {
+        cluster.close();
+        log.close();
+    }
+
+    private static String randomHex(int bytes) {
+        byte[] random = new byte[bytes];
+        new SecureRandom().nextBytes(random);
+        return HexFormat.of().formatHex(random);
+    }
+
+    @Test
+    void noOutputContainsSecrets() throws Exception {
+        String passphrase = randomHex(16);
+        scanner.register("passphrase", passphrase);
+        FabricServer first = cluster.init(
+                "m1", TestCluster.environment().withPassphrase(needed -> passphrase.getBytes(StandardCharsets.UTF_8)));
+        String managerToken = TestCluster.issueToken(first, Role.MGMT, 1);
+        FabricServer second = TestPeer.withRetry(() -> cluster.join("m2", managerToken));
+        String peerToken = TestCluster.issueToken(first, Role.PEER, 1);
+        TestPeer.withRetry(() -> TestPeer.join(cluster.dataDirectory(marker), peerToken));
+        byte[] sealingKey = SealingKeyFile.open(
+                        cluster.dataDirectory("m2").resolve("sealing.key"), PassphraseProvider.NONE)
+                .sealingKey();
+        registerToken("manager's token", managerToken);
+        registerToken("peer's token", peerToken);
+        enablePresharedKeys(first);
+        registerKeys(first, sealingKey);
+        registerNodeKeys("manager 1", cluster.dataDirectory("m1").resolve("node"));
+        registerNodeKeys("manager 2", cluster.dataDirectory("m2").resolve("node"));
+        registerNodeKeys("peer", cluster.dataDirectory(marker));
+
+        Map<String, byte[]> outputs = new LinkedHashMap<>();
+        collectSessionResponses(first, outputs);
+        collectApiResponses(first, sealingKey, outputs);
+        for (FabricServer server : List.of(first, second)) {
+            Path raft = cluster.dataDirectory(server.settings().name()).resolve("raft");
+            outputs.put("raft log, " + server.settings().name(), readRaftFiles(raft, false));
+            server.fabric().log().snapshot().toCompletableFuture().join();
+            outputs.put("snapshot, " + server.settings().name(), readRaftFiles(raft, true));
+        }
+        collectPassphraseError(outputs);
+        cluster.close();
+        Logger.getLogger("io.wgfabric.control").finest(marker);
+        outputs.put("log", log.text());
+
+        Map<String, Set<String>> findings = new TreeMap<>();
+        outputs.forEach((source, content) -> findings.put(source, scanner.scan(content)));
+        assertEquals(expectedFindings(outputs.keySet()), findings);
+        String logged = new String(log.text(), StandardCharsets.UTF_8);
+        for (String logger : List.of("io.wgfabric.", "io.javalin.", "org.jgroups.", "org.eclipse.jetty.")) {
+            assertTrue(logged.contains("\n" + logger), logger + " was listened to");
+        }
+        assertSecretsOnlyInOwnerFiles();
+    }
+
+    /**
+     * Returns the expected findings: only the marker in each output. A token or session appears only in the response
+     * that creates it.
+     */
+    private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
+        Map<String, Set<String>> expected = new TreeMap<>();
+        for (String source : outputs) {
+            expected.put(source, Set.of("control"));
+        }
+        expected.put("metrics", Set.of("control of metrics"));
+        expected.put("new token", Set.of("new token"));
+        expected.put("new session", Set.of("session"));
+        for (String source : List.of(
+                "used session",
+                "session of others",
+                "altered session",
+                "ended session",
+                "tokens",
+                "backup",
+                "wrong bearer",
+                "wrong operator",
+                "wrong token",
+                "wrong passphrase")) {
+            expected.put(source, Set.of());
+        }
+        return expected;
+    }
+
+    /** Registers a token's signature. The claims are not secret, because they are useless without it. */
+    private void registerToken(String name, String token) {
+        scanner.register(name, token.substring(token.lastIndexOf('.') + 1));
+        assertEquals(Set.of(name), scanner.scan("x" + token + "y"));
+    }
+
+    private void registerKeys(FabricServer server, byte[] sealingKey) throws IOException {
+        scanner.register("sealing key", sealingKey);
+        scanner.registerCredential(
+                "operator",
+                OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
+                        .credential());
+        Sealer sealer = new Sealer(sealingKey);
+        server.fabric().view().sealedSecrets().forEach((name, ciphertext) -> {
+            byte[] secret = sealer.unseal(name, ciphertext);
+            scanner.registerClusterSecret(name, secret);
+            assertEquals(Set.of(name), scanner.scan(secret), "can be found, in PKCS #8 too");
+            assertEquals(Set.of(name), scanner.scan(Base64.getEncoder().encodeToString(secret)));
+        });
+        assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
+    }
+
+    /** Enables PSKs and fetches one as the peer. */
+    private void enablePresharedKeys(FabricServer server) throws Exception {
+        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
+                .credential();
+        send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
+        NodeStore peer = new NodeStore(cluster.dataDirectory(marker));
+        PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(
+                1,
+                peer.publicKeys().main(),
+                server.self().id(),
+                server.self().keys().main());
+        PresharedKeyResponse response = TestPeer.withRetry(
+                NodeClientFactory.of(peer),
+                "POST",
+                "/v1/nodes/" + peer.identity().node() + "/preshared-keys",
+                new PresharedKeyRequest(List.of(pair)),
+                PresharedKeyResponse.class);
+        assertEquals(1, response.keys().size());
+        scanner.register("pre-shared key", response.keys().get(0).key().toArray());
+        assertEquals(Set.of(), scanner.scan(response.toString()));
+    }
+
+    private void registerNodeKeys(String owner, Path directory) throws IOException {
+        scanner.registerPrivateKey(owner + " tls", Files.readAllBytes(directory.resolve("tls.key")));
+        Matcher keys = WIREGUARD_KEY.matcher(Files.readString(directory.resolve("wireguard.json")));
+        int count = 0;
+        while (keys.find()) {
+            scanner.register(
+                    owner + " wireguard " + count++, Base64.getDecoder().decode(keys.group()));
+        }
+        assertEquals(2, count, "a private key for each plane");
+    }
+
+    /**
+     * Signs in to the web UI, makes valid and invalid requests with the cookie, and signs out. Only the first response
+     * may contain the cookie.
+     */
+    private void collectSessionResponses(FabricServer server, Map<String, byte[]> outputs) throws Exception {
+        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
+                .credential();
+        byte[] signInResponse = send(server, "POST", "/v1/session", admin, null);
+        Matcher cookie = Pattern.compile("(__Host-fabric=)([A-Za-z0-9_-]{43})")
+                .matcher(new String(signInResponse, StandardCharsets.UTF_8));
+        assertTrue(cookie.find(), "a cookie was set");
+        String secret = cookie.group(2);
+        scanner.register("session", Base64.getUrlDecoder().decode(secret));
+        assertEquals(Set.of("session"), scanner.scan("x" + secret + "y"));
+        String[] cookieHeaders = {"Cookie", cookie.group(1) + secret};
+        String[] sameOriginHeaders = {
+            cookieHeaders[0], cookieHeaders[1], "Fabric-Page", "1", "Sec-Fetch-Site", "same-origin"
+        };
+        outputs.put("new session", signInResponse);
+        outputs.put("used session", send(server, "GET", "/v1/session", cookieHeaders, null));
+        outputs.put(
+                "session's error",
+                send(server, "POST", "/v1/tokens", sameOriginHeaders, "{\"role\":\"peer\",\"" + marker + "\":1}"));
+        outputs.put("session of others", send(server, "POST", "/v1/tokens", cookieHeaders, "{\"role\":\"peer\"}"));
+        String altered = (secret.startsWith("A") ? "B" : "A") + secret.substring(1);
+        outputs.put(
+                "altered session",
+                send(server, "GET", "/v1/nodes", new String[] {"Cookie", cookie.group(1) + altered}, null));
+        send(server, "DELETE", "/v1/session", sameOriginHeaders, null);
+        outputs.put("ended session", send(server, "GET", "/v1/nodes", cookieHeaders, null));
+    }
+
+    /** Collects a manager's responses to an admin and to invalid credentials. */
+    private void collectApiResponses(FabricServer server, byte[] sealingKey, Map<String, byte[]> outputs)
+            throws Exception {
+        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
+                .credential();
+        byte[] created = send(server, "POST", "/v1/tokens", admin, "{\"role\":\"peer\"}");
+        Matcher token = Pattern.compile("\"token\":\"([^\"]+)\"").matcher(new String(created, StandardCharsets.UTF_8));
+        assertTrue(token.find());
+        registerToken("new token", token.group(1));
+        outputs.put("new token", created);
+        outputs.put("error", send(server, "POST", "/v1/tokens", admin, "{\"role\":\"peer\",\"" + marker + "\":1}"));
+        String wrong = randomHex(16);
+        scanner.register("wrong credential", wrong);
+        outputs.put("wrong bearer", send(server, "GET", "/v1/nodes", wrong, null));
+        outputs.put("wrong operator", send(server, "GET", "/v1/nodes", "wgfop.o-0000000000007." + wrong, null));
+        outputs.put("wrong token", joinErrorTrace(server, token.group(1).replaceFirst("[^.]*$", wrong)));
+        outputs.put("nodes", send(server, "GET", "/v1/nodes", admin, null));
+        outputs.put("tokens", send(server, "GET", "/v1/tokens", admin, null));
+        outputs.put("audit", send(server, "GET", "/v1/audit?limit=1000", admin, null));
+        outputs.put("metrics", send(server, "GET", "/metrics", admin, null));
+        byte[] backup = send(server, "GET", "/v1/backup", admin, null);
+        outputs.put("backup", backup);
+        byte[] sealed = Arrays.copyOfRange(backup, bodyOffset(backup), backup.length);
+        outputs.put("backup, opened", StateCodec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
+    }
+
+    /** Sends a request and returns the response headers and body. */
+    private static byte[] send(FabricServer server, String method, String path, String bearer, @Nullable String body)
+            throws Exception {
+        return send(server, method, path, new String[] {"Authorization", "Bearer " + bearer}, body);
+    }
+
+    private static byte[] send(FabricServer server, String method, String path, String[] headers, @Nullable String body)
+            throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("https://127.0.0.1:" + server.settings().port() + path))
+                .timeout(Duration.ofSeconds(60))
+                .headers(headers)
+                .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
+                .build();
+        HttpResponse<byte[]> response = HttpClient.newBuilder()
+                .sslContext(TlsContexts.context(trust(server)))
+                .build()
+                .send(request, BodyHandlers.ofByteArray());
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        buffer.writeBytes((response.headers().map() + HEADERS_END).getBytes(StandardCharsets.UTF_8));
+        buffer.writeBytes(response.body());
+        return buffer.toByteArray();
+    }
+
+    private static int bodyOffset(byte[] response) {
+        return new String(response, StandardCharsets.ISO_8859_1).indexOf(HEADERS_END) + HEADERS_END.length();
+    }
+
+    /** Returns the stack trace of the error that a node reports when its join is rejected. */
+    private static byte[] joinErrorTrace(FabricServer server, String token) {
+        ControlClient client = new ControlClient(
+                TlsContexts.context(trust(server)),
+                List.of("127.0.0.1:" + server.settings().port()),
+                null);
+        ControlException error = assertThrows(
+                ControlException.class,
+                () -> client.call("POST", "/v1/join", joinRequest(token, KeyPairs.generateP256()), JoinResponse.class));
+        assertEquals("token-malformed", error.slug());
+        return stackTrace(error);
+    }
+
+    private static ClusterTrustManager trust(FabricServer server) {
+        Cluster cluster = server.fabric().view().cluster().orElseThrow();
+        return new ClusterTrustManager(
+                Certificates.decode(cluster.caCertificate()),
+                cluster.id(),
+                identity -> identity.role() == Role.MGMT,
+                InstantSource.system());
+    }
+
+    private static byte[] stackTrace(Throwable thrown) {
+        StringWriter trace = new StringWriter();
+        thrown.printStackTrace(new PrintWriter(trace, true));
+        return trace.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void collectPassphraseError(Map<String, byte[]> outputs) {
+        String wrong = randomHex(16);
+        scanner.register("wrong passphrase", wrong);
+        IOException error = assertThrows(
+                IOException.class,
+                () -> SealingKeyFile.open(
+                        cluster.dataDirectory("m1").resolve("sealing.key"),
+                        needed -> wrong.getBytes(StandardCharsets.UTF_8)));
+        outputs.put("wrong passphrase", stackTrace(error));
+    }
+
+    /** Returns the concatenated snapshot files, or all other files, of a manager's Raft directory. */
+    private static byte[] readRaftFiles(Path raft, boolean snapshots) throws IOException {
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        try (Stream<Path> files = Files.walk(raft)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (file.toString().endsWith(".snapshot") == snapshots) {
+                    buffer.writeBytes(Files.readAllBytes(file));
+                }
+            }
+        }
+        return buffer.toByteArray();
+    }
+
+    /** Asserts that each secret occurs only in its owner's file. */
+    private void assertSecretsOnlyInOwnerFiles() throws IOException {
+        TreeSet<String> expected = new TreeSet<>(List.of(
+                "m1/operator.json: operator",
+                "m1/node/tls.key: manager 1 tls",
+                "m2/node/tls.key: manager 2 tls",
+                marker + "/tls.key: peer tls",
+                "m2/sealing.key: sealing key"));
+        for (int slot = 0; slot < 2; slot++) {
+            expected.add("m1/node/wireguard.json: manager 1 wireguard " + slot);
+            expected.add("m2/node/wireguard.json: manager 2 wireguard " + slot);
+            expected.add(marker + "/wireguard.json: peer wireguard " + slot);
+        }
+        Set<String> findings = scanner.scanDirectory(root);
+        findings.removeIf(finding -> finding.endsWith(": control"));
+        assertEquals(expected, findings);
+    }
+
+    /** The world-readable process list must contain no secret. The environment, which only the owner can read, does. */
+    @Test
+    @Tag("integration")
+    void processListContainsNoSecrets() throws Exception {
+        String passphrase = randomHex(16);
+        scanner.register("passphrase", passphrase);
+        try (ManagerProcess first = new ManagerProcess(root, marker);
+                ManagerProcess second = new ManagerProcess(root, marker + "2")) {
+            first.init(Map.of("FABRIC_PASSPHRASE", passphrase));
+            String token = TestPeer.withRetry(
+                            ManagerClients.forDataDirectory(first.dataDirectory()),
+                            "POST",
+                            "/v1/tokens",
+                            Map.of("role", "mgmt", "uses", 1),
+                            JsonNode.class)
+                    .path("token")
+                    .asString("");
+            second.join(token, Map.of());
+            registerToken("token", token);
+
+            assertEquals(Set.of("passphrase"), scanner.scan(first.environment()));
+            assertEquals(Set.of("token"), scanner.scan(second.environment()));
+            for (ManagerProcess manager : List.of(first, second)) {
+                assertEquals(Set.of("control"), scanner.scan(manager.commandLine()), manager.commandLine());
+                assertEquals(Set.of("control"), scanner.scan(manager.output()));
+                // Non-terminal output usually ends up in a log, where a token would let any reader join.
+                assertFalse(manager.output().contains("join --token"), manager.output());
+            }
+        }
+    }
+
+    private static JoinRequest joinRequest(String token, KeyPair keyPair) {
+        return new JoinRequest(
+                new RequestId(UUID.randomUUID().toString()),
+                token,
+                Role.PEER,
+                null,
+                new NodeKeys(
+                        PrivateKey.generate(new SecureRandom()).publicKey(),
+                        PrivateKey.generate(new SecureRandom()).publicKey()),
+                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                null,
+                Certificates.createCsr(keyPair));
+    }
+}
