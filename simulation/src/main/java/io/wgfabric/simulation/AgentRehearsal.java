@@ -13,7 +13,7 @@ import io.wgfabric.agent.wireguard.WireGuardBackends;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
-import io.wgfabric.javalin.cli.Start;
+import io.wgfabric.javalin.cli.FabricMain;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -49,7 +49,7 @@ final class AgentRehearsal {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Path folder = Path.of(arguments[0]);
         Rehearsal.command("peer", "join", "--token", "none", "--data", folder.toString());
-        var unusedStatus = Start.run("peer", "join", "--token", "none", "--data", folder.toString());
+        var unusedStatus = FabricMain.run("peer", "join", "--token", "none", "--data", folder.toString());
         String token = Objects.requireNonNull(System.getenv(TOKEN), TOKEN);
         NodeStore store = join(folder.resolve("p1"), token);
         Heard heard = new Heard();

@@ -3,7 +3,7 @@ package io.wgfabric.simulation;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.cli.FabricCommand;
-import io.wgfabric.javalin.cli.Start;
+import io.wgfabric.javalin.cli.FabricMain;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
@@ -58,7 +58,7 @@ public final class Rehearsal {
         // Some classes are loaded only while tunnels exist, which this process must not make.
         loadClasses(MODULES, List.of(""));
         AgentRehearsal.useSystem();
-        Start.main(new String[] {"--version"});
+        FabricMain.main(new String[] {"--version"});
         System.exit(0);
     }
 

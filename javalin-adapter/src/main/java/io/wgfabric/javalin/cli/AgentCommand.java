@@ -6,7 +6,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.JoinResponse;
-import io.wgfabric.javalin.cli.PeerCommand.Place;
+import io.wgfabric.javalin.cli.PeerCommand.LocalNodeOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -21,70 +21,70 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A command that runs an agent: {@code fabric peer join} or {@code fabric peer run}. The tunnel waits for these two, and
- * picocli takes a quarter of their first thread's time. So a {@linkplain PlainLine plain line} is read here, and picocli
- * gets only the others: help, mistakes and rare options.
+ * Base class of the commands that run an agent: {@code fabric peer join} and {@code fabric peer run}. Picocli would
+ * noticeably delay tunnel startup, so {@link FastArgParser} parses simple command lines, and picocli handles only help,
+ * usage errors and rare options.
  */
 abstract class AgentCommand implements Callable<Integer> {
     @Mixin
-    Place place = new Place();
+    LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
     @Mixin
-    LogOptions log = new LogOptions();
+    LogOptions logOptions = new LogOptions();
 
     @Mixin
-    AgentOptions agent = new AgentOptions();
+    AgentOptions agentOptions = new AgentOptions();
 
     @Mixin
-    ManagerOption managers = new ManagerOption();
+    ManagerAddressOption managerOption = new ManagerAddressOption();
 
     /**
-     * Takes this command's options from a line, as picocli would.
+     * Reads this command's options from the parser, with the same result as picocli.
      *
-     * @throws IllegalArgumentException if one is missing or malformed
+     * @throws IllegalArgumentException if an option is missing or malformed
      */
-    void read(PlainLine line) {
-        place.read(line);
-        log.read(line);
-        agent.read(line);
-        managers.read(line);
+    void readOptions(FastArgParser parser) {
+        nodeOptions.readOptions(parser);
+        logOptions.readOptions(parser);
+        agentOptions.readOptions(parser);
+        managerOption.readOptions(parser);
     }
 
     /**
-     * Returns the command with its options set; empty if the line is for picocli.
+     * Parses a command without picocli. Returns empty if the command line needs picocli.
      *
-     * @param words all that follow {@code fabric peer}, at least one
+     * @param args the arguments after {@code fabric peer}; not empty
      */
-    static Optional<AgentCommand> of(List<String> words, Map<String, String> environment) {
-        AgentCommand command = switch (words.get(0)) {
-            case "join" -> new JoinMesh();
-            case "run" -> new Run();
+    static Optional<AgentCommand> tryParse(List<String> args, Map<String, String> environment) {
+        AgentCommand command = switch (args.get(0)) {
+            case "join" -> new JoinCommand();
+            case "run" -> new RunCommand();
             default -> null;
         };
         if (command == null) {
             return Optional.empty();
         }
         try {
-            PlainLine line = new PlainLine(words.subList(1, words.size()), environment);
-            command.read(line);
-            return line.isRead() ? Optional.of(command) : Optional.empty();
+            FastArgParser parser = new FastArgParser(args.subList(1, args.size()), environment);
+            command.readOptions(parser);
+            return parser.isFullyConsumed() ? Optional.of(command) : Optional.empty();
         } catch (IllegalArgumentException e) {
-            // Picocli says what is wrong, or understands the line.
+            // Fall back to picocli, which either parses the arguments or reports the error.
             return Optional.empty();
         }
     }
 
     /**
-     * Runs this command as all that this process does, and returns its exit status.
+     * Runs this command as the process's only task and returns its exit status.
      *
-     * @param name the words by which a message names it
+     * @param commandName the command name to use in error messages
      */
-    int run(String name) {
-        Logs.configure(Level.INFO, false);
+    int run(String commandName) {
+        ConsoleLogging.configure(Level.INFO, false);
         try {
             return call();
         } catch (Exception e) {
-            return FabricCommand.failed(e, place.err(), name, false);
+            return FabricCommand.reportFailure(e, nodeOptions.err(), commandName, false);
         }
     }
 
@@ -96,7 +96,7 @@ abstract class AgentCommand implements Callable<Integer> {
                 "  fabric peer join --token TOKEN",
                 "  fabric peer join --token TOKEN --name web-1 --interface wg7",
             })
-    static final class JoinMesh extends AgentCommand {
+    static final class JoinCommand extends AgentCommand {
         @Option(
                 names = "--token",
                 required = true,
@@ -134,51 +134,54 @@ abstract class AgentCommand implements Callable<Integer> {
         private @Nullable Integer sparePort;
 
         @Mixin
-        private ExitOption exit = new ExitOption();
+        private ThenExitOption exitOption = new ThenExitOption();
 
         @Override
-        void read(PlainLine line) {
-            super.read(line);
-            token = line.take("--token", "FABRIC_TOKEN").orElseThrow(IllegalArgumentException::new);
-            name = line.take("--name").orElse(null);
-            interfaceName = line.take("--interface").orElse(interfaceName);
-            advertise = line.take("--advertise").orElse(null);
-            wireguardPort = line.take("--wireguard-port").map(Integer::valueOf).orElse(wireguardPort);
-            sparePort = line.take("--spare-port").map(Integer::valueOf).orElse(null);
+        void readOptions(FastArgParser parser) {
+            super.readOptions(parser);
+            token = parser.consume("--token", "FABRIC_TOKEN").orElseThrow(IllegalArgumentException::new);
+            name = parser.consume("--name").orElse(null);
+            interfaceName = parser.consume("--interface").orElse(interfaceName);
+            advertise = parser.consume("--advertise").orElse(null);
+            wireguardPort =
+                    parser.consume("--wireguard-port").map(Integer::valueOf).orElse(wireguardPort);
+            sparePort = parser.consume("--spare-port").map(Integer::valueOf).orElse(null);
         }
 
         @Override
         public Integer call() throws IOException, InterruptedException {
-            log.apply();
-            NodeStore store = place.store();
+            logOptions.apply();
+            NodeStore store = nodeOptions.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            JoinResponse answer = JoinClient.join(
+            JoinResponse response = JoinClient.join(
                     store,
                     new JoinClient.JoinOptions(
                             token,
                             Role.PEER,
-                            new NodeName(name == null ? HostName.asNodeName("peer") : name),
+                            new NodeName(name == null ? HostName.toNodeName("peer") : name),
                             interfaceName,
                             wireguardPort,
                             sparePort == null ? nextPort : sparePort,
                             advertise,
                             null,
-                            managers.texts()),
-                    place::progress);
-            PrintWriter out = place.out();
-            out.print(joined(answer));
+                            managerOption.addressStrings()),
+                    nodeOptions::progress);
+            PrintWriter out = nodeOptions.out();
+            out.print(joinMessage(response));
             out.flush();
-            return exit.isGiven()
+            return exitOption.isEnabled()
                     ? 0
-                    : agent.serve(store, List.of(), answer.node().ephemeral(), out);
+                    : agentOptions.runAgent(store, List.of(), response.node().ephemeral(), out);
         }
 
-        private String joined(JoinResponse answer) {
-            String name = answer.node().name().text();
-            return "Joined cluster " + answer.cluster() + " as " + name + " with "
-                    + answer.node().addresses().stream().map(Address::toString).collect(Collectors.joining(" and "))
+        private String joinMessage(JoinResponse response) {
+            String name = response.node().name().text();
+            return "Joined cluster " + response.cluster() + " as " + name + " with "
+                    + response.node().addresses().stream()
+                            .map(Address::toString)
+                            .collect(Collectors.joining(" and "))
                     + " on " + interfaceName + ".\n"
-                    + (answer.node().isPending()
+                    + (response.node().isPending()
                             ? "It waits for approval, and goes on by itself then; an operator runs: fabric node approve "
                                     + name + "\n"
                             : "");
@@ -193,15 +196,15 @@ abstract class AgentCommand implements Callable<Integer> {
                 "  fabric peer run --data /srv/fabric",
                 "  fabric peer run --manager m9.example.net   when those that it knows are gone",
             })
-    static final class Run extends AgentCommand {
+    static final class RunCommand extends AgentCommand {
         @Override
         public Integer call() throws IOException, InterruptedException {
-            log.apply();
-            NodeStore store = place.store();
+            logOptions.apply();
+            NodeStore store = nodeOptions.store();
             NodeStore.Identity identity = store.identity();
-            place.out().println("Node " + identity.name() + " starts again on " + identity.interfaceName() + ".");
-            place.out().flush();
-            return agent.serve(store, managers.texts(), false, place.out());
+            nodeOptions.out().println("Node " + identity.name() + " starts again on " + identity.interfaceName() + ".");
+            nodeOptions.out().flush();
+            return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
         }
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a peer's agent, which runs once the node has joined. */
+/** Command-line options for a peer's agent, which runs after the node has joined. */
 final class AgentOptions {
     private static final Logger LOGGER = System.getLogger(AgentOptions.class.getName());
 
@@ -22,48 +22,49 @@ final class AgentOptions {
             defaultValue = "${env:FABRIC_METRICS_FILE}",
             description = "Keep this node's metrics there for Prometheus' node_exporter, whose textfile collector reads"
                     + " what ends in .prom (env FABRIC_METRICS_FILE); none if left out.")
-    private @Nullable Path metrics;
+    private @Nullable Path metricsFile;
 
-    void read(PlainLine line) {
-        metrics =
-                line.take("--metrics-file", "FABRIC_METRICS_FILE").map(Path::of).orElse(null);
+    void readOptions(FastArgParser parser) {
+        metricsFile = parser.consume("--metrics-file", "FABRIC_METRICS_FILE")
+                .map(Path::of)
+                .orElse(null);
     }
 
     /**
-     * Runs the agent until it is told to stop or its node is removed.
+     * Runs the agent until the process is signaled to stop or the node is removed.
      *
-     * @param farewell whether a node that is told to stop leaves for good
-     * @param managers the managers to ask first; empty for those that the node knows
+     * @param leaveOnStop whether the node leaves the cluster on shutdown
+     * @param managers the managers to try first; empty to use those that the node knows
      */
-    int serve(NodeStore store, List<String> managers, boolean farewell, PrintWriter out)
+    int runAgent(NodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
-        if (metrics != null) {
-            agent.exportMetrics(metrics);
+        if (metricsFile != null) {
+            agent.exportMetrics(metricsFile);
         }
-        Runnable endCommands = CommandServer.start(
-                store.directory(), command -> command instanceof PeerCommand.Status status && status.of(store));
-        Thread stop = new Thread(
+        Runnable stopCommandServer = CommandServer.start(
+                store.directory(),
+                command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
+        Thread shutdownHook = new Thread(
                 () -> {
-                    endCommands.run();
+                    stopCommandServer.run();
                     agent.close();
-                    if (farewell) {
+                    if (leaveOnStop) {
                         leave(store);
                     }
-                    // Being told to stop is no failure, whatever the JVM makes of the signal.
+                    // A requested shutdown is not a failure, so override the JVM's signal exit status.
                     Runtime.getRuntime().halt(0);
                 },
                 "fabric-stop");
-        Runtime.getRuntime().addShutdownHook(stop);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         agent.awaitRemoval()
-                .ifPresent(why -> out.println("This node is no longer a member: " + why + ". Its interface is down."));
+                .ifPresent(reason ->
+                        out.println("This node is no longer a member: " + reason + ". Its interface is down."));
         out.flush();
         return 0;
     }
 
-    /**
-     * Tells the managers that this ephemeral node leaves. If none hears it, the node is removed after its grace time.
-     */
+    /** Deregisters this ephemeral node. If no manager is reachable, the node is removed after its grace period. */
     private static void leave(NodeStore store) {
         try {
             LeaveClient.leave(store);

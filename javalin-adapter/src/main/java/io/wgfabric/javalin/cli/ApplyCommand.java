@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric apply} brings the cluster to what a file says. */
+/** Implements {@code fabric apply}, which makes the cluster match a configuration file. */
 @Command(
         name = "apply",
         description = "Bring the cluster to what a file says, after a plan. What is so already is not done again.",
@@ -29,33 +29,33 @@ import tools.jackson.databind.JsonNode;
             "  fabric apply fabric.yaml --plan           show it, and change nothing",
             "  fabric apply fabric.yaml --secrets new    new tokens and credentials go there",
         })
-final class ApplyCommand extends Inquiry {
+final class ApplyCommand extends ApiCommand {
     @Parameters(paramLabel = "FILE", description = "YAML or JSON, as 'fabric export' writes it; see docs/APPLY.md.")
     private Path file = Path.of("");
 
     @Option(names = "--plan", description = "Show what would be done, and change nothing.")
-    private boolean onlyPlan;
+    private boolean dryRun;
 
     @Option(
             names = "--secrets",
             paramLabel = "DIR",
             description = "The folder for new tokens and operators' files, so that no log has them.")
-    private @Nullable Path secrets;
+    private @Nullable Path secretsDir;
 
     @Mixin
-    private Confirmation confirmation = new Confirmation();
+    private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
     /**
-     * The output for programs.
+     * The machine-readable output.
      *
-     * @param files the secrets that were written
+     * @param files the secret files that were written
      */
-    private record Result(boolean changed, List<String> steps, List<String> notes, List<String> files) {}
+    private record ApplyResult(boolean changed, List<String> steps, List<String> notes, List<String> files) {}
 
     @Override
     public Integer call() throws IOException {
-        ClusterFile wanted = ClusterFile.read(file);
-        ApplyPlan plan = new ApplyPlan(new LiveCluster(managers), wanted);
+        ClusterConfig desired = ClusterConfig.read(file);
+        ApplyPlan plan = new ApplyPlan(new ClusterSnapshot(client), desired);
         List<ApplyPlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ApplyPlan.Step::text).toList();
         if (printer.isTable()) {
@@ -64,116 +64,121 @@ final class ApplyCommand extends Inquiry {
             printer.out().flush();
         }
         requirePassingPolicy(steps);
-        boolean changes = !onlyPlan && !steps.isEmpty();
+        boolean shouldApply = !dryRun && !steps.isEmpty();
         List<String> files = new ArrayList<>();
-        if (changes) {
-            requireAdminWhoStays(wanted);
-            requireRoomForSecrets(steps);
-            confirmation.require("Make " + count(steps) + "?");
-            for (int done = 0; done < steps.size(); done++) {
+        if (shouldApply) {
+            requireRetainedAdmin(desired);
+            prepareSecretsDir(steps);
+            confirmation.require("Make " + formatChangeCount(steps) + "?");
+            for (int completed = 0; completed < steps.size(); completed++) {
                 try {
-                    carryOut(steps.get(done)).ifPresent(written -> files.add(written.toString()));
+                    execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
                 } catch (ControlException | IOException e) {
                     throw new IOException(
-                            "'" + lines.get(done) + "' failed after " + done + " of " + count(steps) + ": "
-                                    + e.getMessage() + "; mend that, and apply the file again",
+                            "'" + lines.get(completed) + "' failed after " + completed + " of "
+                                    + formatChangeCount(steps) + ": " + e.getMessage()
+                                    + "; mend that, and apply the file again",
                             e);
                 }
             }
         }
         printer.printValue(
-                new Result(changes, lines, plan.notes(), files),
+                new ApplyResult(shouldApply, lines, plan.notes(), files),
                 () -> steps.isEmpty()
                         ? "Nothing is to be changed.\n"
-                        : count(steps) + (changes ? " made." : " planned; nothing was changed.")
+                        : formatChangeCount(steps) + (shouldApply ? " made." : " planned; nothing was changed.")
                                 + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
         return 0;
     }
 
-    private static String count(List<ApplyPlan.Step> steps) {
+    private static String formatChangeCount(List<ApplyPlan.Step> steps) {
         return steps.size() + (steps.size() == 1 ? " change" : " changes");
     }
 
-    /** Tests the new policy before anything changes, unless new tags come first and may decide its tests. */
+    /** Runs the new policy's tests before any change, unless earlier tag changes could affect their results. */
     private void requirePassingPolicy(List<ApplyPlan.Step> steps) throws IOException {
         for (ApplyPlan.Step step : steps) {
-            if (!(step instanceof ApplyPlan.Request request) || request.path().endsWith("/tags")) {
+            if (!(step instanceof ApplyPlan.RequestStep request)
+                    || request.path().endsWith("/tags")) {
                 return;
             }
             if (request.path().equals("/v1/policy") && request.body() != null) {
                 JsonNode failures =
-                        managers.call("POST", "/v1/policy/test", request.body()).path("failures");
+                        client.call("POST", "/v1/policy/test", request.body()).path("failures");
                 if (!failures.isEmpty()) {
-                    throw new IOException("nothing was changed, since the policy's " + Cells.joined(failures));
+                    throw new IOException("nothing was changed, since the policy's " + TableCells.join(failures));
                 }
             }
         }
     }
 
-    /** An operator without the rights, or one who revokes himself, would stop half of the way. */
-    private void requireAdminWhoStays(ClusterFile wanted) throws IOException {
-        JsonNode self = managers.call("GET", "/v1/sign-in", null).path("session");
+    /** Rejects a caller who is not an admin, or whom the file would revoke, because the apply would fail partway. */
+    private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
+        JsonNode session = client.call("GET", "/v1/sign-in", null).path("session");
         String admin = Operator.AccessLevel.ADMIN.text();
-        if (!self.path("access").asString("").equals(admin)) {
+        if (!session.path("access").asString("").equals(admin)) {
             throw new IOException("only an admin applies a file; name an admin's file with --context");
         }
-        String name = self.path("name").asString();
-        if (self.has("operator")
-                && wanted.operators() != null
-                && !admin.equals(wanted.operators().get(name))) {
+        String name = session.path("name").asString();
+        if (session.has("operator")
+                && desired.operators() != null
+                && !admin.equals(desired.operators().get(name))) {
             throw new IOException("this would revoke " + name
                     + ", who applies it; keep him as an admin, or let another one apply it");
         }
     }
 
-    private void requireRoomForSecrets(List<ApplyPlan.Step> steps) throws IOException {
-        if (steps.stream().allMatch(ApplyPlan.Request.class::isInstance)) {
+    private void prepareSecretsDir(List<ApplyPlan.Step> steps) throws IOException {
+        if (steps.stream().allMatch(ApplyPlan.RequestStep.class::isInstance)) {
             return;
         }
-        if (secrets == null) {
+        if (secretsDir == null) {
             throw new IllegalArgumentException(
                     "this makes tokens or credentials; say where they go with --secrets DIR");
         }
         for (ApplyPlan.Step step : steps) {
-            if (step instanceof ApplyPlan.MakeOperator make && Files.exists(fileOf(make))) {
-                throw new IOException(fileOf(make) + " exists already; move it, or name another folder");
+            if (step instanceof ApplyPlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
+                throw new IOException(credentialFile(create) + " exists already; move it, or name another folder");
             }
         }
-        if (!Files.isDirectory(secrets)) {
-            AtomicFiles.createDirectory(secrets);
+        if (!Files.isDirectory(secretsDir)) {
+            AtomicFiles.createDirectory(secretsDir);
         }
     }
 
-    private Path fileOf(ApplyPlan.MakeOperator make) {
-        return Objects.requireNonNull(secrets).resolve(ClientOptions.encode(make.name()) + ".json");
+    private Path credentialFile(ApplyPlan.CreateOperatorStep create) {
+        return Objects.requireNonNull(secretsDir).resolve(ClientOptions.encode(create.name()) + ".json");
     }
 
-    /** Returns the file with the secret that the step has made, if it made one. */
-    private Optional<Path> carryOut(ApplyPlan.Step step) throws IOException {
-        if (step instanceof ApplyPlan.MakeOperator make) {
-            var unused = OperatorCommand.create(managers, make.name(), make.access(), fileOf(make));
-            return Optional.of(fileOf(make));
+    /** Executes a step and returns the secret file that it created, if any. */
+    private Optional<Path> execute(ApplyPlan.Step step) throws IOException {
+        if (step instanceof ApplyPlan.CreateOperatorStep create) {
+            var unused = OperatorCommand.create(client, create.name(), create.access(), credentialFile(create));
+            return Optional.of(credentialFile(create));
         }
-        if (step instanceof ApplyPlan.MakeToken make) {
-            return Optional.of(createToken(make.wish()));
+        if (step instanceof ApplyPlan.CreateTokenStep create) {
+            return Optional.of(createToken(create.request()));
         }
-        ApplyPlan.Request request = (ApplyPlan.Request) step;
-        var unused = managers.call(request.method(), request.path(), request.body());
+        ApplyPlan.RequestStep request = (ApplyPlan.RequestStep) step;
+        var unused = client.call(request.method(), request.path(), request.body());
         return Optional.empty();
     }
 
-    /** A token that cannot be stored is revoked: the next plan would take it for one that somebody has. */
-    private Path createToken(CreateTokenRequest wish) throws IOException {
-        JsonNode created = managers.call("POST", "/v1/tokens", wish);
+    /**
+     * Creates a token, and revokes it if it cannot be saved. Otherwise the next plan would treat the lost token as
+     * available.
+     */
+    private Path createToken(CreateTokenRequest request) throws IOException {
+        JsonNode created = client.call("POST", "/v1/tokens", request);
         TokenId id = new TokenId(created.path("id").asString());
-        Path out = Objects.requireNonNull(secrets).resolve(id + ".token");
+        Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
         try {
-            AtomicFiles.write(out, (created.path("token").asString() + "\n").getBytes(StandardCharsets.US_ASCII));
+            AtomicFiles.write(tokenFile, (created.path("token").asString() + "\n").getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
-            var unused = managers.call("DELETE", "/v1/tokens/" + id, null);
+            var unused = client.call("DELETE", "/v1/tokens/" + id, null);
             throw e;
         }
-        return out;
+        return tokenFile;
     }
 
     @Command(
@@ -181,11 +186,11 @@ final class ApplyCommand extends Inquiry {
             description = "Print the cluster as a file for 'fabric apply'. It has no secret in it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric export > fabric.yaml")
-    static final class Export extends Inquiry {
+    static final class ExportCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode cluster = ClusterFile.tree(new LiveCluster(managers).export());
-            printer.print(cluster, () -> Yaml.of(cluster));
+            JsonNode cluster = ClusterConfig.toTree(new ClusterSnapshot(client).export());
+            printer.print(cluster, () -> YamlCodec.format(cluster));
             return 0;
         }
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import static io.wgfabric.javalin.cli.ClientOptions.encode;
-import static io.wgfabric.javalin.cli.ClusterFile.orEmpty;
+import static io.wgfabric.javalin.cli.ClusterConfig.orEmpty;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.DnsRecord;
@@ -12,10 +12,10 @@ import io.wgfabric.api.Operator;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.CreateTokenRequest;
-import io.wgfabric.javalin.cli.ClusterFile.Mesh;
-import io.wgfabric.javalin.cli.ClusterFile.Names;
-import io.wgfabric.javalin.cli.ClusterFile.NodeSettings;
-import io.wgfabric.javalin.cli.ClusterFile.TokenSettings;
+import io.wgfabric.javalin.cli.ClusterConfig.DnsConfig;
+import io.wgfabric.javalin.cli.ClusterConfig.MeshConfig;
+import io.wgfabric.javalin.cli.ClusterConfig.NodeConfig;
+import io.wgfabric.javalin.cli.ClusterConfig.TokenConfig;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,97 +31,98 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The requests that bring a cluster to what a file says, in an order in which each can succeed. Making a plan asks
- * nobody. The policy comes as soon as its tags are there, so that it is in force before any new route or token.
+ * The API requests that make a cluster match a configuration file, in dependency order. Planning makes no requests. The
+ * policy is applied right after the tags, so that it is active before any new route or token.
  */
 final class ApplyPlan {
-    /** A line of the plan: it begins with {@code +}, {@code -} or {@code ~}. */
+    /** One change in the plan. Its text starts with {@code +}, {@code -} or {@code ~}. */
     sealed interface Step {
         String text();
     }
 
-    record Request(
+    record RequestStep(
             String text,
             String method,
             String path,
             @Nullable Object body) implements Step {}
 
-    record MakeToken(String text, CreateTokenRequest wish) implements Step {}
+    record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
 
-    record MakeOperator(String text, String name, Operator.AccessLevel access) implements Step {}
+    record CreateOperatorStep(String text, String name, Operator.AccessLevel access) implements Step {}
 
-    private final LiveCluster live;
+    private final ClusterSnapshot live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
 
-    ApplyPlan(LiveCluster live, ClusterFile file) {
+    ApplyPlan(ClusterSnapshot live, ClusterConfig file) {
         this.live = live;
-        SortedMap<String, NodeSettings> nodes = new TreeMap<>(orEmpty(file.nodes()));
+        SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
         nodes.keySet().stream()
                 .filter(name -> !live.nodes.containsKey(name))
                 .forEach(name -> notes.add("node " + name + " has not joined yet"));
         nodes.keySet().retainAll(live.nodes.keySet());
 
-        Optional.ofNullable(file.pools()).ifPresent(this::pools);
-        Optional.ofNullable(file.reservations()).ifPresent(this::reservations);
-        nodes.forEach(this::tags);
-        whole("policy", "/v1/policy", live.policy, file.policy());
-        nodes.forEach((name, wanted) -> hub(name, wanted, true));
-        Optional.ofNullable(file.mesh()).ifPresent(this::mesh);
-        nodes.forEach((name, wanted) -> hub(name, wanted, false));
-        routes(nodes);
-        Optional.ofNullable(file.dns()).ifPresent(this::dns);
-        Optional.ofNullable(file.tokens()).ifPresent(this::tokens);
-        Optional.ofNullable(file.operators()).ifPresent(this::operators);
-        whole("sign-in", "/v1/identity-provider", live.signIn, file.signIn());
+        Optional.ofNullable(file.pools()).ifPresent(this::planPools);
+        Optional.ofNullable(file.reservations()).ifPresent(this::planReservations);
+        nodes.forEach(this::planTags);
+        planReplacement("policy", "/v1/policy", live.policy, file.policy());
+        nodes.forEach((name, desired) -> planHub(name, desired, true));
+        Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
+        nodes.forEach((name, desired) -> planHub(name, desired, false));
+        planRoutes(nodes);
+        Optional.ofNullable(file.dns()).ifPresent(this::planDns);
+        Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
+        Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
+        planReplacement("sign-in", "/v1/identity-provider", live.signIn, file.signIn());
     }
 
     List<Step> steps() {
         return List.copyOf(steps);
     }
 
-    /** Returns the differences that no request can mend now; a later plan has those that it can mend then. */
+    /** Returns the differences that cannot be applied now. A later plan includes them once they can be. */
     List<String> notes() {
         return List.copyOf(notes);
     }
 
-    private void ask(String text, String method, String path, @Nullable Object body) {
-        steps.add(new Request(text, method, path, body));
+    private void addRequest(String text, String method, String path, @Nullable Object body) {
+        steps.add(new RequestStep(text, method, path, body));
     }
 
-    private void pools(List<Prefix> wanted) {
-        wanted.stream()
+    private void planPools(List<Prefix> desired) {
+        desired.stream()
                 .distinct()
                 .filter(pool -> !live.pools.contains(pool))
-                .forEach(pool -> ask("+ pool " + pool, "POST", "/v1/ipam/pools", new ApiRequests.AddPoolRequest(pool)));
+                .forEach(pool ->
+                        addRequest("+ pool " + pool, "POST", "/v1/ipam/pools", new ApiRequests.AddPoolRequest(pool)));
         live.pools.stream()
-                .filter(pool -> !wanted.contains(pool))
+                .filter(pool -> !desired.contains(pool))
                 .forEach(pool -> notes.add("pool " + pool + " stays, since no pool is ever removed"));
     }
 
-    private void reservations(SortedMap<String, SortedSet<Address>> wanted) {
-        eachMissing(
+    private void planReservations(SortedMap<String, SortedSet<Address>> desired) {
+        forEachMissing(
                 live.reservations,
-                wanted,
-                (name, address) -> ask(
+                desired,
+                (name, address) -> addRequest(
                         "- reservation " + address + " for " + name,
                         "DELETE",
                         "/v1/ipam/addresses/" + encode(address.toString()),
                         null));
-        eachMissing(
-                wanted,
+        forEachMissing(
+                desired,
                 live.reservations,
-                (name, address) -> ask(
+                (name, address) -> addRequest(
                         "+ reservation " + address + " for " + name,
                         "POST",
                         "/v1/ipam/reservations",
                         new ApiRequests.ReserveAddressRequest(address, new NodeName(name))));
     }
 
-    /** Passes on each item of {@code all} that {@code others} does not have under the same name. */
-    private static <T> void eachMissing(
-            Map<String, SortedSet<T>> all, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
-        all.forEach((name, items) -> items.stream()
+    /** Calls the action for each item of {@code source} that {@code others} lacks under the same name. */
+    private static <T> void forEachMissing(
+            Map<String, SortedSet<T>> source, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
+        source.forEach((name, items) -> items.stream()
                 .filter(item -> !orEmpty(others.get(name)).contains(item))
                 .forEach(item -> action.accept(name, item)));
     }
@@ -130,106 +131,108 @@ final class ApplyPlan {
         return Objects.requireNonNull(live.nodes.get(name));
     }
 
-    private void change(String name, String what, String path, Object body) {
-        ask(
-                "~ node " + name + ": " + what,
+    private void addNodeUpdate(String name, String description, String path, Object body) {
+        addRequest(
+                "~ node " + name + ": " + description,
                 "PUT",
                 "/v1/nodes/" + node(name).path("id").asString() + path,
                 body);
     }
 
-    private void tags(String name, NodeSettings wanted) {
-        SortedSet<String> tags = orEmpty(wanted.tags());
-        if (!tags.equals(LiveCluster.tags(node(name)))) {
-            change(name, "tags " + tags, "/tags", new ApiRequests.SetTagsRequest(tags));
+    private void planTags(String name, NodeConfig desired) {
+        SortedSet<String> tags = orEmpty(desired.tags());
+        if (!tags.equals(ClusterSnapshot.tags(node(name)))) {
+            addNodeUpdate(name, "tags " + tags, "/tags", new ApiRequests.SetTagsRequest(tags));
         }
     }
 
-    /** Hubs come before the topology that needs them, and go after it. */
-    private void hub(String name, NodeSettings wanted, boolean hub) {
+    /** Plans a hub change. Hubs are added before the topology changes and removed afterwards. */
+    private void planHub(String name, NodeConfig desired, boolean hub) {
         JsonNode node = node(name);
-        boolean manager = LiveCluster.isManager(node);
-        if (Objects.requireNonNullElse(wanted.hub(), manager) != hub
+        boolean manager = ClusterSnapshot.isManager(node);
+        if (Objects.requireNonNullElse(desired.hub(), manager) != hub
                 || node.path("hub").asBoolean() == hub) {
             return;
         }
-        if (hub && !manager && Collections.disjoint(LiveCluster.networks(node, "offeredRoutes"), live.pools)) {
+        if (hub && !manager && Collections.disjoint(ClusterSnapshot.prefixes(node, "offeredRoutes"), live.pools)) {
             notes.add("node " + name + " is no hub before 'fabric peer offer hub' is run there");
         } else {
-            change(name, hub ? "hub" : "no hub", "/hub", new ApiRequests.SetHubRequest(hub));
+            addNodeUpdate(name, hub ? "hub" : "no hub", "/hub", new ApiRequests.SetHubRequest(hub));
         }
     }
 
-    private void mesh(Mesh wanted) {
-        if (!wanted.topology().equals(live.mesh.topology())
-                || !Objects.equals(wanted.rotateEvery(), live.mesh.rotateEvery())) {
-            ask(
-                    "~ mesh: topology " + wanted.topology() + ", keys rotated "
-                            + (wanted.rotateEvery() == null ? "when asked for" : "every " + wanted.rotateEvery()),
+    private void planMesh(MeshConfig desired) {
+        if (!desired.topology().equals(live.mesh.topology())
+                || !Objects.equals(desired.rotateEvery(), live.mesh.rotateEvery())) {
+            addRequest(
+                    "~ mesh: topology " + desired.topology() + ", keys rotated "
+                            + (desired.rotateEvery() == null ? "when asked for" : "every " + desired.rotateEvery()),
                     "PUT",
                     "/v1/mesh",
-                    new ApiRequests.MeshSettingsRequest(wanted.topology(), ClusterFile.seconds(wanted.rotateEvery())));
+                    new ApiRequests.MeshSettingsRequest(
+                            desired.topology(), ClusterConfig.toSeconds(desired.rotateEvery())));
         }
-        if (!Objects.equals(wanted.presharedKeys(), live.mesh.presharedKeys())) {
-            boolean on = wanted.presharedKeys() != null;
-            ask(
-                    "~ mesh: pre-shared keys " + (on ? "on" : "off"),
+        if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
+            boolean enabled = desired.presharedKeys() != null;
+            addRequest(
+                    "~ mesh: pre-shared keys " + (enabled ? "on" : "off"),
                     "PUT",
                     "/v1/mesh/preshared-keys",
-                    new ApiRequests.SetPresharedKeysRequest(on));
+                    new ApiRequests.SetPresharedKeysRequest(enabled));
         }
     }
 
-    /** All networks are given up before any is taken, since two nodes may trade theirs. */
-    private void routes(SortedMap<String, NodeSettings> nodes) {
-        List<Runnable> taken = new ArrayList<>();
-        nodes.forEach((name, wanted) -> {
-            Set<Prefix> approved = LiveCluster.networks(node(name), "routes");
-            Set<Prefix> offered = LiveCluster.networks(node(name), "offeredRoutes");
-            List<Prefix> all = new ArrayList<>();
-            for (Prefix network : orEmpty(wanted.routes())) {
-                if (offered.contains(network) || node(name).has("device")) {
-                    all.add(network);
+    /** Plans all route removals before any addition, because two nodes may swap their routes. */
+    private void planRoutes(SortedMap<String, NodeConfig> nodes) {
+        List<Runnable> additions = new ArrayList<>();
+        nodes.forEach((name, desired) -> {
+            Set<Prefix> approved = ClusterSnapshot.prefixes(node(name), "routes");
+            Set<Prefix> advertised = ClusterSnapshot.prefixes(node(name), "offeredRoutes");
+            List<Prefix> target = new ArrayList<>();
+            for (Prefix subnet : orEmpty(desired.routes())) {
+                if (advertised.contains(subnet) || node(name).has("device")) {
+                    target.add(subnet);
                 } else {
-                    notes.add("node " + name + " does not offer " + network + " yet");
+                    notes.add("node " + name + " does not offer " + subnet + " yet");
                 }
             }
-            List<Prefix> kept = all.stream().filter(approved::contains).toList();
-            if (kept.size() < approved.size()) {
-                change(name, "routes " + kept, "/routes", new ApiRequests.SetRoutesRequest(kept));
+            List<Prefix> retained = target.stream().filter(approved::contains).toList();
+            if (retained.size() < approved.size()) {
+                addNodeUpdate(name, "routes " + retained, "/routes", new ApiRequests.SetRoutesRequest(retained));
             }
-            if (kept.size() < all.size()) {
-                String path = wanted.sameSite() == null ? "/routes" : "/routes?same-site=true";
-                taken.add(() -> change(name, "routes " + all, path, new ApiRequests.SetRoutesRequest(all)));
+            if (retained.size() < target.size()) {
+                String path = desired.sameSite() == null ? "/routes" : "/routes?same-site=true";
+                additions.add(
+                        () -> addNodeUpdate(name, "routes " + target, path, new ApiRequests.SetRoutesRequest(target)));
             }
         });
-        taken.forEach(Runnable::run);
+        additions.forEach(Runnable::run);
     }
 
-    private void dns(Names wanted) {
-        if (!wanted.domain().equals(live.dns.domain())) {
-            ask(
-                    "~ domain " + wanted.domain(),
+    private void planDns(DnsConfig desired) {
+        if (!desired.domain().equals(live.dns.domain())) {
+            addRequest(
+                    "~ domain " + desired.domain(),
                     "PUT",
                     "/v1/dns/domain",
-                    new ApiRequests.SetDomainRequest(wanted.domain()));
+                    new ApiRequests.SetDomainRequest(desired.domain()));
         }
-        SortedMap<String, SortedSet<String>> records = orEmpty(wanted.records());
-        Map<String, SortedSet<String>> kept = new TreeMap<>();
+        SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
+        Map<String, SortedSet<String>> retained = new TreeMap<>();
         orEmpty(live.dns.records()).forEach((name, targets) -> {
             if (orEmpty(records.get(name)).containsAll(targets)) {
-                kept.put(name, targets);
+                retained.put(name, targets);
             } else {
-                ask("- record " + name + " " + targets, "DELETE", "/v1/dns/records/" + name, null);
+                addRequest("- record " + name + " " + targets, "DELETE", "/v1/dns/records/" + name, null);
             }
         });
-        eachMissing(records, kept, this::addRecord);
-        Map<String, List<Endpoint>> rules = new TreeMap<>(orEmpty(live.dns.upstreams()));
-        rules.replaceAll((domain, servers) -> List.of());
-        rules.putAll(orEmpty(wanted.upstreams()));
-        rules.forEach((domain, servers) -> {
+        forEachMissing(records, retained, this::addRecord);
+        Map<String, List<Endpoint>> upstreams = new TreeMap<>(orEmpty(live.dns.upstreams()));
+        upstreams.replaceAll((domain, servers) -> List.of());
+        upstreams.putAll(orEmpty(desired.upstreams()));
+        upstreams.forEach((domain, servers) -> {
             if (!servers.equals(orEmpty(live.dns.upstreams()).get(domain))) {
-                ask(
+                addRequest(
                         "~ upstream " + domain + " " + servers,
                         "PUT",
                         "/v1/dns/upstreams",
@@ -242,7 +245,7 @@ final class ApplyPlan {
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
             notes.add("record " + name + " waits for node " + target);
         } else {
-            ask(
+            addRequest(
                     "+ record " + name + " " + target,
                     "POST",
                     "/v1/dns/records",
@@ -250,55 +253,55 @@ final class ApplyPlan {
         }
     }
 
-    private void tokens(List<TokenSettings> wanted) {
-        List<TokenSettings> missing = new ArrayList<>(wanted);
+    private void planTokens(List<TokenConfig> desired) {
+        List<TokenConfig> missing = new ArrayList<>(desired);
         live.tokens.forEach((id, token) -> {
             if (!missing.remove(token)) {
-                ask("- token " + id + " " + describe(token), "DELETE", "/v1/tokens/" + id, null);
+                addRequest("- token " + id + " " + describe(token), "DELETE", "/v1/tokens/" + id, null);
             }
         });
-        missing.forEach(token -> steps.add(new MakeToken("+ token " + describe(token), token.wish())));
+        missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
     }
 
-    private static String describe(TokenSettings token) {
-        return Yaml.of(ClusterFile.tree(token))
+    private static String describe(TokenConfig token) {
+        return YamlCodec.format(ClusterConfig.toTree(token))
                 .strip()
                 .replaceAll("\n +- ", " ")
                 .replace("\n", ", ")
                 .replaceAll("[\":]", "");
     }
 
-    /** A role belongs to a credential, so an operator with another role gets a new one. */
-    private void operators(SortedMap<String, String> wanted) {
-        wanted.forEach((name, role) -> {
-            String before = live.operators.get(name);
-            if (before != null && !before.equals(role)) {
-                revoke(name, before);
+    /** Plans operator changes. A credential has a fixed role, so a role change replaces the credential. */
+    private void planOperators(SortedMap<String, String> desired) {
+        desired.forEach((name, role) -> {
+            String currentRole = live.operators.get(name);
+            if (currentRole != null && !currentRole.equals(role)) {
+                revoke(name, currentRole);
             }
-            if (!role.equals(before)) {
-                steps.add(new MakeOperator(
+            if (!role.equals(currentRole)) {
+                steps.add(new CreateOperatorStep(
                         "+ operator " + name + " (" + role + ")", name, Operator.AccessLevel.parse(role)));
             }
         });
         live.operators.forEach((name, role) -> {
-            if (!wanted.containsKey(name)) {
+            if (!desired.containsKey(name)) {
                 revoke(name, role);
             }
         });
     }
 
     private void revoke(String name, String role) {
-        ask("- operator " + name + " (" + role + ")", "DELETE", "/v1/operators/" + encode(name), null);
+        addRequest("- operator " + name + " (" + role + ")", "DELETE", "/v1/operators/" + encode(name), null);
     }
 
-    private void whole(String what, String path, JsonNode now, @Nullable JsonNode wanted) {
-        if (wanted == null || wanted.equals(now)) {
+    private void planReplacement(String section, String path, JsonNode current, @Nullable JsonNode desired) {
+        if (desired == null || desired.equals(current)) {
             return;
         }
-        if (wanted.equals(ClusterFile.NONE)) {
-            ask("- " + what, "DELETE", path, null);
+        if (desired.equals(ClusterConfig.NONE)) {
+            addRequest("- " + section, "DELETE", path, null);
         } else {
-            ask((now.equals(ClusterFile.NONE) ? "+ " : "~ ") + what, "PUT", path, wanted);
+            addRequest((current.equals(ClusterConfig.NONE) ? "+ " : "~ ") + section, "PUT", path, desired);
         }
     }
 }

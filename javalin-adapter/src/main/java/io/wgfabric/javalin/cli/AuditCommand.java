@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code fabric audit}. */
+/** Implements {@code fabric audit}, which lists, follows and verifies the audit log. */
 @Command(
         name = "audit",
         description = "Who did what, when, and with what outcome: the newest entries of the audit chain.",
@@ -37,12 +37,12 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric audit export audit.jsonl",
             "  fabric audit --verify --file audit.jsonl"
         })
-@Subcommands(AuditCommand.Export.class)
-final class AuditCommand extends Inquiry {
-    private static final long PAUSE_MILLIS = 1_000;
+@Subcommands(AuditCommand.ExportCommand.class)
+final class AuditCommand extends ApiCommand {
+    private static final long POLL_INTERVAL_MILLIS = 1_000;
 
-    /** The failed requests in a row after which a follower gives up; each costs 6 s and a growing pause. */
-    private static final int PATIENCE = 10;
+    /** Consecutive failed requests after which {@code --follow} gives up. Each takes 6 s plus an increasing backoff. */
+    private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -50,7 +50,7 @@ final class AuditCommand extends Inquiry {
     @Option(
             names = "--nodes",
             description = "What nodes did by themselves, such as new endpoints and keys; it has a chain of its own.")
-    private boolean nodes;
+    private boolean nodeLog;
 
     @Option(names = "--after", paramLabel = "N", description = "Begin after entry number N.")
     private @Nullable Long after;
@@ -71,7 +71,7 @@ final class AuditCommand extends Inquiry {
             description =
                     "With --follow: go on after the entry whose number is in FILE, and keep it there. So an export"
                             + " that was interrupted misses nothing.")
-    private @Nullable Path place;
+    private @Nullable Path cursorFile;
 
     @Option(names = "--verify", description = "Check that all entries fit together; name the first that does not.")
     private boolean verify;
@@ -79,11 +79,11 @@ final class AuditCommand extends Inquiry {
     @Option(names = "--file", paramLabel = "FILE", description = "With --verify: check an export, without the cluster.")
     private @Nullable Path file;
 
-    private long keptNumber;
+    private long savedCursor;
 
     @Override
     public Integer call() throws IOException {
-        if (spec != null && ((place != null && !follow) || (file != null && !verify) || (verify && follow))) {
+        if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
             throw new ParameterException(
                     spec.commandLine(),
                     "--file goes with --verify, --place with --follow, and --follow without --verify;"
@@ -96,32 +96,32 @@ final class AuditCommand extends Inquiry {
     }
 
     private int list() throws IOException {
-        String query = AuditTrail.query(nodes, limit) + (after == null ? "" : "&after=" + after);
-        JsonNode entries = managers.call("GET", query, null).path("items");
+        String query = AuditLogReader.query(nodeLog, limit) + (after == null ? "" : "&after=" + after);
+        JsonNode entries = client.call("GET", query, null).path("items");
         printer.print(entries, () -> table(entries, printer.isWide()));
         return 0;
     }
 
     private int verify() throws IOException {
-        AuditTrail trail = new AuditTrail(nodes, 0);
+        AuditLogReader reader = new AuditLogReader(nodeLog, 0);
         if (file == null) {
-            trail.readOn(managers, line -> {});
+            reader.readToEnd(client, line -> {});
         } else {
-            trail.readFile(file, line -> {});
+            reader.readFile(file, line -> {});
         }
-        AuditVerifier verifier = trail.verifier();
+        AuditVerifier verifier = reader.verifier();
         AuditEntry first = verifier.first();
         AuditEntry newest = verifier.last();
         if (first == null || newest == null) {
             throw new IOException("there is no entry to verify");
         }
-        ObjectNode found = Json.mapper()
+        ObjectNode result = Json.mapper()
                 .createObjectNode()
                 .put("first", first.number())
                 .put("last", newest.number())
                 .put("hash", newest.hash().hex());
         printer.print(
-                found,
+                result,
                 () -> "Entries " + first.number() + " to " + newest.number() + " fit together.\n"
                         + (first.number() == 1
                                 ? "They are the whole chain up to then.\n"
@@ -132,21 +132,22 @@ final class AuditCommand extends Inquiry {
     }
 
     private int follow() throws IOException {
-        AuditTrail trail = new AuditTrail(nodes, place != null ? kept(place) : after == null ? newest() : after);
+        AuditLogReader reader = new AuditLogReader(
+                nodeLog, cursorFile != null ? readCursor(cursorFile) : after == null ? tailCursor() : after);
         int failures = 0;
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 try {
-                    trail.readOn(managers, this::show);
-                    keep(trail);
+                    reader.readToEnd(client, this::printEntry);
+                    saveCursor(reader);
                     failures = 0;
                 } catch (ControlException e) {
                     failures++;
-                    if (e.isRejection() || failures > PATIENCE) {
+                    if (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES) {
                         throw e;
                     }
                 }
-                Thread.sleep(PAUSE_MILLIS * (failures + 1));
+                Thread.sleep(POLL_INTERVAL_MILLIS * (failures + 1));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -154,37 +155,37 @@ final class AuditCommand extends Inquiry {
         return 0;
     }
 
-    /** Returns the entry number after which an export goes on; an export that was never begun takes all entries. */
-    private static long kept(Path place) throws IOException {
+    /** Returns the entry number after which to resume, or 0 if the cursor file does not exist yet. */
+    private static long readCursor(Path cursorFile) throws IOException {
         try {
-            return Long.parseLong(Files.readString(place).strip());
+            return Long.parseLong(Files.readString(cursorFile).strip());
         } catch (NoSuchFileException e) {
             return 0;
         } catch (NumberFormatException e) {
-            throw new IOException(place + " has no number of an entry in it; remove it to begin anew", e);
+            throw new IOException(cursorFile + " has no number of an entry in it; remove it to begin anew", e);
         }
     }
 
     /**
-     * Stores the number of the newest entry once all was printed: after an interruption some entries may come twice,
-     * but none is missing.
+     * Saves the cursor after the entries have been printed, so that an interruption may repeat entries but never skips
+     * any.
      */
-    private void keep(AuditTrail trail) throws IOException {
-        AuditEntry newest = trail.verifier().last();
-        if (place != null && newest != null && newest.number() != keptNumber) {
-            keptNumber = newest.number();
-            AtomicFiles.write(place, (keptNumber + "\n").getBytes(StandardCharsets.US_ASCII));
+    private void saveCursor(AuditLogReader reader) throws IOException {
+        AuditEntry newest = reader.verifier().last();
+        if (cursorFile != null && newest != null && newest.number() != savedCursor) {
+            savedCursor = newest.number();
+            AtomicFiles.write(cursorFile, (savedCursor + "\n").getBytes(StandardCharsets.US_ASCII));
         }
     }
 
-    /** Returns the entry number after which following begins: a screen of entries before the end. */
-    private long newest() throws IOException {
+    /** Returns the cursor from which following starts: {@code limit} entries before the end. */
+    private long tailCursor() throws IOException {
         JsonNode items =
-                managers.call("GET", AuditTrail.query(nodes, limit), null).path("items");
+                client.call("GET", AuditLogReader.query(nodeLog, limit), null).path("items");
         return items.isEmpty() ? 0 : items.get(0).path("number").asLong() - 1;
     }
 
-    private void show(AuditTrail.Line line) {
+    private void printEntry(AuditLogReader.ExportLine line) {
         AuditEntry entry = line.entry();
         printer.out()
                 .println(
@@ -208,29 +209,31 @@ final class AuditCommand extends Inquiry {
             JsonNode actor = entry.path("actor");
             List<String> row = new ArrayList<>();
             for (String field : fields) {
-                row.add(Cells.text(field.equals("id") || field.equals("from") ? actor : entry, field));
+                row.add(TableCells.text(field.equals("id") || field.equals("from") ? actor : entry, field));
             }
             if (wide) {
                 row.addAll(List.of(
-                        Cells.text(entry, "revision"), Cells.text(entry, "request"), Cells.text(entry, "manager")));
+                        TableCells.text(entry, "revision"),
+                        TableCells.text(entry, "request"),
+                        TableCells.text(entry, "manager")));
             }
             table.row(row);
         }
         return table.toString();
     }
 
-    /** {@code fabric audit export}. */
+    /** Implements {@code fabric audit export}. */
     @Command(
             name = "export",
             description = "Write all entries that the cluster keeps to a file, as JSON lines; each is verified first.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric audit export audit.jsonl")
-    static final class Export extends Inquiry {
+    static final class ExportCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Where to; it must not exist yet.")
         private @Nullable Path file;
 
         @Option(names = "--nodes", description = "What nodes did by themselves.")
-        private boolean nodes;
+        private boolean nodeLog;
 
         @Option(names = "--after", paramLabel = "N", description = "Begin after entry number N.")
         private long after;
@@ -244,15 +247,15 @@ final class AuditCommand extends Inquiry {
                 throw new IOException(file + " exists already; name another file");
             }
             ByteArrayOutputStream lines = new ByteArrayOutputStream();
-            AuditTrail trail = new AuditTrail(nodes, after);
-            trail.readOn(managers, line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
+            AuditLogReader reader = new AuditLogReader(nodeLog, after);
+            reader.readToEnd(client, line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
             AtomicFiles.write(file, lines.toByteArray());
-            AuditEntry newest = trail.verifier().last();
-            String said = newest == null
+            AuditEntry newest = reader.verifier().last();
+            String message = newest == null
                     ? "There is no such entry; " + file + " is empty."
                     : "Wrote entries up to " + newest.number() + " to " + file + "; newest hash "
                             + newest.hash().hex() + ".";
-            printer.out().println(said);
+            printer.out().println(message);
             printer.out().flush();
             return 0;
         }

@@ -21,21 +21,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric backup}. */
+/** Implements {@code fabric backup}, which downloads an encrypted copy of the cluster state. */
 @Command(
         name = "backup",
         description = "Write the whole state of the cluster, sealed, to a file, while it goes on.",
         footerHeading = "%nExamples:%n",
         footer = "  fabric backup fabric-$(date +%%F).backup")
 final class BackupCommand implements Callable<Integer> {
-    /** The time in which a manager must have sent the whole backup. */
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(5);
 
     @Spec
     private @Nullable CommandSpec spec;
 
     @Mixin
-    private ClientOptions managers = new ClientOptions();
+    private ClientOptions client = new ClientOptions();
 
     @Parameters(paramLabel = "FILE", description = "Where to; it must not exist yet.")
     private @Nullable Path file;
@@ -49,8 +48,8 @@ final class BackupCommand implements Callable<Integer> {
             throw new IOException(file + " exists already; name another file");
         }
         byte[] bytes;
-        try (InputStream in = managers.open("/v1/backup")) {
-            bytes = read(in);
+        try (InputStream in = client.open("/v1/backup")) {
+            bytes = readWithTimeout(in);
         }
         Backup.Header header = Backup.parse(bytes).header();
         AtomicFiles.write(file, bytes);
@@ -66,8 +65,8 @@ final class BackupCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static byte[] read(InputStream in) throws IOException {
-        CompletableFuture<byte[]> whole = CompletableFuture.supplyAsync(() -> {
+    private static byte[] readWithTimeout(InputStream in) throws IOException {
+        CompletableFuture<byte[]> download = CompletableFuture.supplyAsync(() -> {
             try {
                 return in.readNBytes(Backup.MAX_BYTES);
             } catch (IOException e) {
@@ -75,7 +74,7 @@ final class BackupCommand implements Callable<Integer> {
             }
         });
         try {
-            return whole.get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return download.get(DOWNLOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
             throw new IOException("the manager did not send the whole backup; nothing was written, ask again", e);
         } catch (InterruptedException e) {

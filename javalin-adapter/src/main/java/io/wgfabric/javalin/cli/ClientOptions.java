@@ -17,11 +17,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** The options by which a command reaches the managers; any of them may answer. */
+/**
+ * Options that select a cluster and a credential, and the API client that uses them. Any manager may serve a request.
+ */
 final class ClientOptions {
-    private static final String DEFAULT_DATA = "/var/lib/fabric";
+    private static final String DEFAULT_DATA_DIR = "/var/lib/fabric";
 
-    private static final String STALE =
+    private static final String STALE_WARNING =
             "fabric: stale: no majority of the managers confirmed this; something newer may" + " have been decided";
 
     @Spec(Spec.Target.MIXEE)
@@ -39,81 +41,82 @@ final class ClientOptions {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "The data folder of a manager on this machine (env FABRIC_DATA, else " + DEFAULT_DATA + ").")
-    private @Nullable Path data;
+            description =
+                    "The data folder of a manager on this machine (env FABRIC_DATA, else " + DEFAULT_DATA_DIR + ").")
+    private @Nullable Path dataDir;
 
-    /** The client of the manager in whose process this command runs; null in a process of its own. */
-    private @Nullable ControlClient lent;
+    /** The client of the manager process that hosts this command; null if the command runs in its own process. */
+    private @Nullable ControlClient sharedClient;
 
-    /** Asks with this client, whatever the environment of this process says. */
-    void use(ControlClient client) {
-        lent = client;
+    /** Sends all requests through the given client, ignoring this process's environment. */
+    void useClient(ControlClient client) {
+        sharedClient = client;
     }
 
     private ControlClient client() throws IOException {
-        if (lent != null) {
-            return lent;
+        if (sharedClient != null) {
+            return sharedClient;
         }
         Path file = operatorFile();
-        return file == null ? ManagerClients.forDataDirectory(folder()) : ManagerClients.forOperator(file);
+        return file == null ? ManagerClients.forDataDirectory(dataDir()) : ManagerClients.forOperator(file);
     }
 
-    /** Returns the operator's file to use, or null if the data folder has what is needed. */
+    /** Returns the operator credential file, or null to use the credential in the data directory. */
     @Nullable Path operatorFile() throws IOException {
-        return lent == null ? operatorFile(context, data) : null;
+        return sharedClient == null ? operatorFile(context, dataDir) : null;
     }
 
-    /** Finds the operator's file. The command line wins over the environment, and that over the chosen context. */
-    static @Nullable Path operatorFile(@Nullable String context, @Nullable Path data) throws IOException {
-        Contexts contexts = Contexts.ofUser();
+    /** Resolves the operator credential file. Precedence: command line, environment, current context. */
+    static @Nullable Path operatorFile(@Nullable String context, @Nullable Path dataDir) throws IOException {
+        ContextStore contexts = ContextStore.forCurrentUser();
         if (context != null) {
-            return contexts.named(context);
+            return contexts.resolve(context);
         }
-        if (data != null) {
+        if (dataDir != null) {
             return null;
         }
-        String named = System.getenv("FABRIC_CONTEXT");
-        if (named != null && !named.isEmpty()) {
-            return contexts.named(named);
+        String fromEnvironment = System.getenv("FABRIC_CONTEXT");
+        if (fromEnvironment != null && !fromEnvironment.isEmpty()) {
+            return contexts.resolve(fromEnvironment);
         }
         return System.getenv("FABRIC_DATA") == null ? contexts.currentFile().orElse(null) : null;
     }
 
-    /** Returns whether the command line names the operator's file. */
-    boolean namesContext() {
+    /** Returns whether {@code --context} was specified. */
+    boolean hasExplicitContext() {
         return context != null;
     }
 
-    Path folder() {
-        return dataFolder(data);
+    Path dataDir() {
+        return resolveDataDir(dataDir);
     }
 
-    /** Returns the named folder, or the default one. */
-    static Path dataFolder(@Nullable Path named) {
-        if (named != null) {
-            return named;
+    /** Returns the given data directory, or the default if it is null. */
+    static Path resolveDataDir(@Nullable Path explicit) {
+        if (explicit != null) {
+            return explicit;
         }
-        String folder = System.getenv("FABRIC_DATA");
-        return Path.of(folder == null ? DEFAULT_DATA : folder);
+        String fromEnvironment = System.getenv("FABRIC_DATA");
+        return Path.of(fromEnvironment == null ? DEFAULT_DATA_DIR : fromEnvironment);
     }
 
-    /** @throws ControlException if a manager refuses, or none answers; the message is one line */
+    /** @throws ControlException with a one-line message, if the request is rejected or no manager is reachable */
     JsonNode call(String method, String path, @Nullable Object body) throws IOException {
         return call(client(), method, path, body);
     }
 
     private JsonNode call(ControlClient client, String method, String path, @Nullable Object body) throws IOException {
         try {
-            String answer = client.call(method, path, body, String.class);
-            JsonNode read = answer.isEmpty()
+            String response = client.call(method, path, body, String.class);
+            JsonNode json = response.isEmpty()
                     ? JsonNodeFactory.instance.objectNode()
-                    : Json.mapper().readTree(answer);
-            warnIfStale(read);
+                    : Json.mapper().readTree(response);
+            warnIfStale(json);
             Path file = operatorFile();
             if (file != null) {
                 ManagerClients.updateManagerAddresses(file, client.advertisedManagers());
             }
-            return read;
+            return json;
         } catch (ControlException e) {
             if (e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")) {
                 throw new ControlException(
@@ -127,35 +130,35 @@ final class ClientOptions {
         }
     }
 
-    /** Opens an answer that is not JSON, as bytes. */
+    /** Opens a non-JSON response as a byte stream. */
     InputStream open(String path) throws IOException {
         return client().openStream(path);
     }
 
-    /** Warns on standard error, so that a program that reads the answer gets what it expects. */
-    private void warnIfStale(JsonNode answer) {
-        if (spec != null && !warned && answer.path("stale").asBoolean(false)) {
+    /** Warns about a stale response on standard error, so that standard output stays parseable. */
+    private void warnIfStale(JsonNode response) {
+        if (spec != null && !warned && response.path("stale").asBoolean(false)) {
             warned = true;
-            spec.commandLine().getErr().println(STALE);
+            spec.commandLine().getErr().println(STALE_WARNING);
             spec.commandLine().getErr().flush();
         }
     }
 
-    /** Returns a whole list, which the managers send in parts. */
+    /** Fetches all pages of a list. */
     ArrayNode list(String path) throws IOException {
         ControlClient client = client();
-        ArrayNode all = JsonNodeFactory.instance.arrayNode();
+        ArrayNode items = JsonNodeFactory.instance.arrayNode();
         String after = null;
         do {
             String query = after == null ? "" : (path.contains("?") ? "&" : "?") + "after=" + encode(after);
             JsonNode page = call(client, "GET", path + query, null);
-            page.path("items").forEach(all::add);
+            page.path("items").forEach(items::add);
             after = page.path("next").isString() ? page.path("next").asString() : null;
         } while (after != null);
-        return all;
+        return items;
     }
 
-    static String encode(String part) {
-        return URLEncoder.encode(part, StandardCharsets.UTF_8).replace("+", "%20");
+    static String encode(String value) {
+        return URLEncoder.encode(value, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

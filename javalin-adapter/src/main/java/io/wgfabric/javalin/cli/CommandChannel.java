@@ -10,39 +10,39 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connection between {@link Start} and a {@link CommandServer}. A frame is a kind, a length and a text in UTF-8.
+ * The framed connection between {@link FabricMain} and a {@link CommandServer}. A frame has a type, a length and UTF-8 text.
  *
  * <pre>
- * Start           COMMAND        GO                  LINE
- * CommandServer           READY      OUT, ERR, ASK ...     EXIT
+ * client   COMMAND        PROCEED                        LINE
+ * server            READY         OUT, ERR, READ_LINE ...      EXIT
  * </pre>
  *
- * <p>A server that does not take a command closes the connection in the place of {@code READY}. Nothing runs before
- * {@code GO}, so a caller that got tired of waiting can run the command itself. One thread uses a channel.
+ * <p>A server declines a command by closing the connection instead of sending {@code READY}. Nothing runs before
+ * {@code PROCEED}, so a client that times out can safely run the command itself. Not thread-safe.
  */
 final class CommandChannel implements AutoCloseable {
-    /** The greatest length of a frame's text, in characters. */
-    static final int MAX_TEXT = 32 << 10;
+    /** The maximum length of a frame's text, in characters. */
+    static final int MAX_TEXT_LENGTH = 32 << 10;
 
-    /** What stands between the words of a {@code COMMAND}; no argument of a program can have it. */
+    /** Separates the fields of a {@code COMMAND} frame. Program arguments cannot contain it. */
     static final String SEPARATOR = "\0";
 
-    enum Kind {
-        /** Has the {@link #build}, the terminal as three digits, and the arguments. */
+    enum FrameType {
+        /** Carries the {@link #buildId}, three terminal capability digits and the arguments. */
         COMMAND,
         READY,
-        GO,
+        PROCEED,
         OUT,
         ERR,
-        /** Asks for a {@code LINE} of standard input. */
-        ASK,
+        /** Requests a {@code LINE} of standard input. */
+        READ_LINE,
         LINE,
         EXIT
     }
 
-    record Frame(Kind kind, String text) {}
+    record Frame(FrameType type, String text) {}
 
-    private static final int HEADER = Byte.BYTES + Integer.BYTES;
+    private static final int HEADER_BYTES = Byte.BYTES + Integer.BYTES;
 
     private final SocketChannel socket;
 
@@ -51,41 +51,41 @@ final class CommandChannel implements AutoCloseable {
     }
 
     /**
-     * Names this build by the path of this class's jar, which has its version. A node that still runs another one would
-     * print what the command that was typed does not.
+     * Identifies this build by the path of this class's JAR, which includes the version. A node that runs a different
+     * build must not execute the command, because its output could differ.
      */
-    static String build() {
+    static String buildId() {
         URL jar = CommandChannel.class.getProtectionDomain().getCodeSource().getLocation();
-        // Java 25 has no path for the classes of an archive whose folder was moved.
+        // On Java 25, classes from a CDS archive have no location if the installation was moved.
         return jar == null ? BuildVersion.text() : jar.getPath();
     }
 
-    @SuppressWarnings("EnumOrdinal") // both ends are one build
-    void send(Kind kind, String text) throws IOException {
+    @SuppressWarnings("EnumOrdinal") // both ends run the same build
+    void send(FrameType type, String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        ByteBuffer frame = ByteBuffer.allocate(HEADER + bytes.length);
-        frame.put((byte) kind.ordinal()).putInt(bytes.length).put(bytes).flip();
+        ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES + bytes.length);
+        frame.put((byte) type.ordinal()).putInt(bytes.length).put(bytes).flip();
         while (frame.hasRemaining()) {
             socket.write(frame);
         }
     }
 
-    /** @throws IOException if the other end is gone, or does not keep to the form */
+    /** @throws IOException if the connection is closed or the frame is malformed */
     Frame receive() throws IOException {
-        ByteBuffer header = read(HEADER);
-        int kind = header.get(0);
+        ByteBuffer header = read(HEADER_BYTES);
+        int type = header.get(0);
         int length = header.getInt(1);
-        if (kind < 0 || kind >= Kind.values().length || length < 0 || length > 3 * MAX_TEXT) {
+        if (type < 0 || type >= FrameType.values().length || length < 0 || length > 3 * MAX_TEXT_LENGTH) {
             throw new IOException("this is no frame of a command");
         }
-        return new Frame(Kind.values()[kind], new String(read(length).array(), StandardCharsets.UTF_8));
+        return new Frame(FrameType.values()[type], new String(read(length).array(), StandardCharsets.UTF_8));
     }
 
-    /** Returns the text of the next frame, which must be of this kind. */
-    String expect(Kind kind) throws IOException {
+    /** Returns the text of the next frame, which must be of the given type. */
+    String expect(FrameType type) throws IOException {
         Frame frame = receive();
-        if (frame.kind() != kind) {
-            throw new IOException("expected " + kind + ", and got " + frame.kind());
+        if (frame.type() != type) {
+            throw new IOException("expected " + type + ", and got " + frame.type());
         }
         return frame.text();
     }
@@ -100,19 +100,19 @@ final class CommandChannel implements AutoCloseable {
         return bytes;
     }
 
-    /** Closes this channel after a time, unless the limit is lifted before. */
-    Limit closeAfter(long seconds) {
-        Limit limit = new Limit(seconds);
-        limit.start();
-        return limit;
+    /** Closes this channel after a timeout, unless the returned watchdog is canceled first. */
+    Watchdog closeAfter(long seconds) {
+        Watchdog watchdog = new Watchdog(seconds);
+        watchdog.start();
+        return watchdog;
     }
 
-    /** A time limit of this channel. */
-    final class Limit extends Thread {
+    /** A thread that closes the channel when a timeout expires. */
+    final class Watchdog extends Thread {
         private final long seconds;
-        private boolean lifted;
+        private boolean canceled;
 
-        private Limit(long seconds) {
+        private Watchdog(long seconds) {
             super("fabric-command-limit");
             this.seconds = seconds;
             setDaemon(true);
@@ -124,19 +124,19 @@ final class CommandChannel implements AutoCloseable {
                 TimeUnit.SECONDS.sleep(seconds);
                 expire();
             } catch (InterruptedException e) {
-                // It was lifted.
+                // Canceled.
             }
         }
 
         private synchronized void expire() {
-            if (!lifted) {
+            if (!canceled) {
                 close();
             }
         }
 
-        /** Ends the limit: the channel is closed by now, or stays open. */
-        synchronized void lift() {
-            lifted = true;
+        /** Cancels the timeout. On return, the channel is either already closed or stays open. */
+        synchronized void cancel() {
+            canceled = true;
             interrupt();
         }
     }
@@ -146,7 +146,7 @@ final class CommandChannel implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // Nothing is left to send.
+            // Safe to ignore: nothing remains to be sent.
         }
     }
 }

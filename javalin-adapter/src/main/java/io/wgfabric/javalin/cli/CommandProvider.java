@@ -1,10 +1,11 @@
 package io.wgfabric.javalin.cli;
 
 /**
- * Adds a subcommand to {@code fabric} from another module, found by {@link java.util.ServiceLoader}.
+ * Service interface through which another module adds a subcommand to {@code fabric}. Loaded by
+ * {@link java.util.ServiceLoader}.
  */
 public interface CommandProvider {
 
-    /** Returns a class with picocli's {@code @Command}, which has the subcommand's name. */
+    /** Returns the subcommand's class, which must be annotated with picocli's {@code @Command}. */
     Class<?> command();
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.cli;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.javalin.cli.CommandChannel.Kind;
+import io.wgfabric.javalin.cli.CommandChannel.FrameType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -26,49 +26,53 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Runs commands for {@link Start} in the process of a node, which is warm. It listens at a Unix domain socket in the
- * node's folder, for that folder's owner and for root: they can read the node's credential anyway, and get no other.
+ * Runs CLI commands on behalf of {@link FabricMain} inside a node's already warm JVM. It listens on a Unix domain
+ * socket in the node's data directory and serves only that directory's owner and root, who can already read the node's
+ * credential and gain no other.
  *
- * <p>It takes no command that may name a file, since a service sees other files than its caller. Neither does it take
- * one that goes on until it is interrupted, which has to outlive this node.
+ * <p>It declines commands that take file arguments, because a service may see a different file system than the client.
+ * It also declines commands that run until interrupted, because they must outlive this node.
  */
 final class CommandServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(CommandServer.class.getName());
 
-    /** The most commands at once; more callers run theirs themselves. */
-    private static final int AT_ONCE = 8;
+    /** Clients beyond this limit run their commands themselves. */
+    private static final int MAX_CONCURRENT_COMMANDS = 8;
 
-    /** The seconds after which a caller loses its connection, such as one that nobody answers a question for. */
-    private static final long LIMIT_SECONDS = 600;
+    /** Closes connections that stay open too long, for example at an unanswered prompt. */
+    private static final long CONNECTION_TIMEOUT_SECONDS = 600;
 
-    private final Path file;
+    private final Path socketFile;
     private final ServerSocketChannel listener;
     private final UserPrincipal owner;
-    private final Predicate<Object> takes;
-    private final Semaphore places = new Semaphore(AT_ONCE);
+    private final Predicate<Object> acceptor;
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_COMMANDS);
 
-    private CommandServer(Path file, ServerSocketChannel listener, Predicate<Object> takes) throws IOException {
-        this.file = file;
+    private CommandServer(Path socketFile, ServerSocketChannel listener, Predicate<Object> acceptor)
+            throws IOException {
+        this.socketFile = socketFile;
         this.listener = listener;
-        this.takes = takes;
-        Files.deleteIfExists(file);
-        listener.bind(UnixDomainSocketAddress.of(file));
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        owner = Files.getOwner(file);
+        this.acceptor = acceptor;
+        Files.deleteIfExists(socketFile);
+        listener.bind(UnixDomainSocketAddress.of(socketFile));
+        Files.setPosixFilePermissions(socketFile, PosixFilePermissions.fromString("rw-------"));
+        owner = Files.getOwner(socketFile);
     }
 
     /**
-     * Begins to listen. Where that cannot be, as with a path that is too long for a socket, commands are only slower.
+     * Starts the server. If that fails, for example because the socket path is too long, commands still work but are
+     * slower.
      *
-     * @param takes gets a command with its options set; it prepares it for this node, or returns false
-     * @return ends it
+     * @param acceptor receives a parsed command, and either prepares it to run on this node or returns false
+     * @return an action that stops the server
      */
-    static Runnable start(Path folder, Predicate<Object> takes) {
+    static Runnable start(Path directory, Predicate<Object> acceptor) {
         try {
             ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             try {
-                CommandServer server = new CommandServer(folder.resolve(NodeStore.COMMAND_SOCKET), listener, takes);
-                daemon("fabric-commands", server::listen);
+                CommandServer server =
+                        new CommandServer(directory.resolve(NodeStore.COMMAND_SOCKET), listener, acceptor);
+                startDaemon("fabric-commands", server::acceptLoop);
                 return server::close;
             } catch (IOException e) {
                 listener.close();
@@ -80,10 +84,10 @@ final class CommandServer implements AutoCloseable {
         }
     }
 
-    /** Returns whether a node runs from this folder and takes commands. */
-    static boolean listens(Path folder) {
+    /** Returns whether a node is running from the given directory and accepting commands. */
+    static boolean isListening(Path directory) {
         try {
-            SocketChannel.open(UnixDomainSocketAddress.of(folder.resolve(NodeStore.COMMAND_SOCKET)))
+            SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(NodeStore.COMMAND_SOCKET)))
                     .close();
             return true;
         } catch (IOException e) {
@@ -91,20 +95,20 @@ final class CommandServer implements AutoCloseable {
         }
     }
 
-    private static void daemon(String name, Runnable task) {
+    private static void startDaemon(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void listen() {
+    private void acceptLoop() {
         try {
             while (true) {
-                SocketChannel caller = listener.accept();
-                if (places.tryAcquire()) {
-                    daemon("fabric-command", () -> serve(caller));
+                SocketChannel client = listener.accept();
+                if (permits.tryAcquire()) {
+                    startDaemon("fabric-command", () -> serve(client));
                 } else {
-                    caller.close();
+                    client.close();
                 }
             }
         } catch (IOException e) {
@@ -114,37 +118,37 @@ final class CommandServer implements AutoCloseable {
     }
 
     private void serve(SocketChannel socket) {
-        CommandChannel caller = new CommandChannel(socket);
-        CommandChannel.Limit limit = caller.closeAfter(LIMIT_SECONDS);
-        try (caller) {
+        CommandChannel client = new CommandChannel(socket);
+        CommandChannel.Watchdog watchdog = client.closeAfter(CONNECTION_TIMEOUT_SECONDS);
+        try (client) {
             UserPrincipal user =
                     socket.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
-            List<String> words = List.of(caller.expect(Kind.COMMAND).split(CommandChannel.SEPARATOR, -1));
+            List<String> fields = List.of(client.expect(FrameType.COMMAND).split(CommandChannel.SEPARATOR, -1));
             if ((user.equals(owner) || user.getName().equals("root"))
-                    && words.size() > 2
-                    && words.get(0).equals(CommandChannel.build())) {
-                new Remote(caller, words.get(1)).attach();
-                run(caller, words.subList(2, words.size()).toArray(String[]::new));
+                    && fields.size() > 2
+                    && fields.get(0).equals(CommandChannel.buildId())) {
+                new RemoteTerminal(client, fields.get(1)).attach();
+                run(client, fields.subList(2, fields.size()).toArray(String[]::new));
             }
         } catch (IOException | ParameterException e) {
-            // A caller that is still there runs the command itself, and says what is wrong with it.
+            // If the client is still connected, it runs the command itself and reports any error.
             LOGGER.log(Level.DEBUG, "a command of this machine was not run here: {0}", e.getClass());
         } catch (RuntimeException e) {
             LOGGER.log(Level.WARNING, "a command of this machine failed here", e);
         } finally {
-            limit.lift();
-            places.release();
+            watchdog.cancel();
+            permits.release();
         }
     }
 
-    private void run(CommandChannel caller, String[] arguments) throws IOException {
-        // Picocli would read the file that such a word names.
-        if (List.of(arguments).stream().anyMatch(word -> word.startsWith("@"))) {
+    private void run(CommandChannel client, String[] arguments) throws IOException {
+        // Picocli would expand an @file argument by reading the file.
+        if (List.of(arguments).stream().anyMatch(arg -> arg.startsWith("@"))) {
             return;
         }
-        CommandLine line = FabricCommand.commandLine(arguments);
+        CommandLine commandLine = FabricCommand.commandLine(arguments);
         CommandSpec command = null;
-        for (ParseResult parsed = line.parseArgs(arguments); parsed != null; parsed = parsed.subcommand()) {
+        for (ParseResult parsed = commandLine.parseArgs(arguments); parsed != null; parsed = parsed.subcommand()) {
             if (parsed.isUsageHelpRequested()
                     || parsed.isVersionHelpRequested()
                     || parsed.hasMatchedOption("--verbose")
@@ -154,59 +158,59 @@ final class CommandServer implements AutoCloseable {
             }
             command = parsed.commandSpec();
         }
-        if (command == null || namesFiles(command) || !takes.test(command.userObject())) {
+        if (command == null || hasPathArguments(command) || !acceptor.test(command.userObject())) {
             return;
         }
-        caller.send(Kind.READY, "");
-        caller.expect(Kind.GO);
-        PrintWriter out = new PrintWriter(new Frames(caller, Kind.OUT));
-        PrintWriter err = new PrintWriter(new Frames(caller, Kind.ERR));
-        // The usual strategy would set up the log of this process anew.
-        line.setOut(out).setErr(err).setExecutionStrategy(new CommandLine.RunLast());
-        caller.send(Kind.EXIT, Integer.toString(line.execute(arguments)));
+        client.send(FrameType.READY, "");
+        client.expect(FrameType.PROCEED);
+        PrintWriter out = new PrintWriter(new FrameWriter(client, FrameType.OUT));
+        PrintWriter err = new PrintWriter(new FrameWriter(client, FrameType.ERR));
+        // The default strategy would reconfigure this process's logging.
+        commandLine.setOut(out).setErr(err).setExecutionStrategy(new CommandLine.RunLast());
+        client.send(FrameType.EXIT, Integer.toString(commandLine.execute(arguments)));
     }
 
-    private static boolean namesFiles(CommandSpec command) {
-        ArgSpec folder = command.findOption("--data");
+    private static boolean hasPathArguments(CommandSpec command) {
+        ArgSpec dataOption = command.findOption("--data");
         return command.args().stream()
-                .anyMatch(argument -> !argument.equals(folder)
+                .anyMatch(argument -> !argument.equals(dataOption)
                         && List.of(argument.auxiliaryTypes()).contains(Path.class));
     }
 
-    /** The caller's terminal. */
-    private static final class Remote extends Terminal {
-        private final CommandChannel caller;
+    /** The client's terminal, accessed through the command channel. */
+    private static final class RemoteTerminal extends Terminal {
+        private final CommandChannel client;
 
-        /** @param has a digit each for output, input and colours */
-        Remote(CommandChannel caller, String has) {
-            super(has.startsWith("1"), has.startsWith("1", 1), has.startsWith("1", 2));
-            this.caller = caller;
+        /** @param capabilities one digit each for output, input and color support */
+        RemoteTerminal(CommandChannel client, String capabilities) {
+            super(capabilities.startsWith("1"), capabilities.startsWith("1", 1), capabilities.startsWith("1", 2));
+            this.client = client;
         }
 
         @Override
         String readLine() throws IOException {
-            caller.send(Kind.ASK, "");
-            return caller.expect(Kind.LINE);
+            client.send(FrameType.READ_LINE, "");
+            return client.expect(FrameType.LINE);
         }
     }
 
-    /** Sends what is written at once, so that output and errors keep their order. */
-    private static final class Frames extends Writer {
-        private final CommandChannel caller;
-        private final Kind kind;
+    /** A writer that sends frames without buffering, so that standard output and standard error stay in order. */
+    private static final class FrameWriter extends Writer {
+        private final CommandChannel client;
+        private final FrameType type;
 
-        Frames(CommandChannel caller, Kind kind) {
-            this.caller = caller;
-            this.kind = kind;
+        FrameWriter(CommandChannel client, FrameType type) {
+            this.client = client;
+            this.type = type;
         }
 
         @Override
-        public void write(char[] text, int from, int length) throws IOException {
-            for (int at = from, end = from + length; at < end; ) {
-                int part = Math.min(end - at, CommandChannel.MAX_TEXT);
-                part -= part > 1 && Character.isHighSurrogate(text[at + part - 1]) ? 1 : 0;
-                caller.send(kind, new String(text, at, part));
-                at += part;
+        public void write(char[] text, int offset, int length) throws IOException {
+            for (int position = offset, end = offset + length; position < end; ) {
+                int chunkLength = Math.min(end - position, CommandChannel.MAX_TEXT_LENGTH);
+                chunkLength -= chunkLength > 1 && Character.isHighSurrogate(text[position + chunkLength - 1]) ? 1 : 0;
+                client.send(type, new String(text, position, chunkLength));
+                position += chunkLength;
             }
         }
 
@@ -221,9 +225,9 @@ final class CommandServer implements AutoCloseable {
     public void close() {
         try {
             listener.close();
-            Files.deleteIfExists(file);
+            Files.deleteIfExists(socketFile);
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "{0} stays, and nobody listens at it: {1}", file, e.getMessage());
+            LOGGER.log(Level.DEBUG, "{0} stays, and nobody listens at it: {1}", socketFile, e.getMessage());
         }
     }
 }

@@ -8,8 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Builds the part of the tree of commands that a command line needs. To read the options of all commands takes longer
- * than most commands do, and an agent would keep them in memory.
+ * Builds only the part of the picocli command tree that a command line needs. Loading every command's options takes
+ * longer than most commands run, and an agent would retain them in memory.
  */
 final class CommandTree {
     private CommandTree() {}
@@ -22,48 +22,50 @@ final class CommandTree {
     }
 
     /**
-     * Adds the subcommand that the words begin with. If they begin with none, help or a suggestion may follow, for which
-     * the names and descriptions of all are enough.
+     * Adds the subcommand named by the first argument. If none matches, adds stubs with only names and descriptions,
+     * which suffice for help and suggestions.
      */
-    static void add(CommandLine parent, List<String> words) {
+    static void add(CommandLine parent, List<String> args) {
         for (Class<?> child : children(parent, false)) {
-            if (!words.isEmpty() && names(child).contains(words.get(0))) {
-                add(add(parent, child), words.subList(1, words.size()));
+            if (!args.isEmpty() && names(child).contains(args.get(0))) {
+                add(add(parent, child), args.subList(1, args.size()));
                 return;
             }
         }
         for (Class<?> child : children(parent, true)) {
-            if (names(child).stream().anyMatch(words::contains)) {
+            if (names(child).stream().anyMatch(args::contains)) {
                 addAll(add(parent, child));
             } else {
-                Command said = child.getAnnotation(Command.class);
-                CommandSpec outline = CommandSpec.create().name(said.name()).aliases(said.aliases());
-                outline.usageMessage().description(said.description());
-                parent.addSubcommand(outline);
+                Command annotation = child.getAnnotation(Command.class);
+                CommandSpec stub = CommandSpec.create().name(annotation.name()).aliases(annotation.aliases());
+                stub.usageMessage().description(annotation.description());
+                parent.addSubcommand(stub);
             }
         }
     }
 
     private static CommandLine add(CommandLine parent, Class<?> child) {
-        CommandLine line = new CommandLine(child);
-        parent.addSubcommand(line);
-        return line;
+        CommandLine commandLine = new CommandLine(child);
+        parent.addSubcommand(commandLine);
+        return commandLine;
     }
 
-    /** @param ofOthers whether to search the class path for the commands that other modules add to the root */
-    private static List<Class<?>> children(CommandLine parent, boolean ofOthers) {
-        Subcommands named = parent.getCommand().getClass().getAnnotation(Subcommands.class);
-        List<Class<?>> children = new ArrayList<>(named == null ? List.of() : List.of(named.value()));
-        if (ofOthers && parent.getParent() == null) {
+    /**
+     * @param includeProviders whether to include the top-level commands that other modules provide on the class path
+     */
+    private static List<Class<?>> children(CommandLine parent, boolean includeProviders) {
+        Subcommands annotation = parent.getCommand().getClass().getAnnotation(Subcommands.class);
+        List<Class<?>> children = new ArrayList<>(annotation == null ? List.of() : List.of(annotation.value()));
+        if (includeProviders && parent.getParent() == null) {
             ServiceLoader.load(CommandProvider.class).forEach(provider -> children.add(provider.command()));
         }
         return children;
     }
 
     private static List<String> names(Class<?> command) {
-        Command said = command.getAnnotation(Command.class);
-        List<String> names = new ArrayList<>(List.of(said.aliases()));
-        names.add(said.name());
+        Command annotation = command.getAnnotation(Command.class);
+        List<String> names = new ArrayList<>(List.of(annotation.aliases()));
+        names.add(annotation.name());
         return names;
     }
 }

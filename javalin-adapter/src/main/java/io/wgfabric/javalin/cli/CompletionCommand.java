@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric completion}. */
+/** Implements {@code fabric completion}, which prints a shell completion script. */
 @Command(
         name = "completion",
         description = "Print a script that lets a shell complete commands and options.",
@@ -22,14 +22,12 @@ import picocli.CommandLine.Spec;
         })
 final class CompletionCommand implements Callable<Integer> {
 
-    /**
-     * The shells that the script is for. One script serves both: in zsh it turns on the support for bash's completion.
-     */
+    /** The supported shells. One script serves both; in zsh it enables bash completion compatibility. */
     enum Shell {
         BASH,
         ZSH;
 
-        /** Returns the name as users write it and shells complete it. */
+        /** Returns the lowercase name used on the command line. */
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
@@ -40,7 +38,7 @@ final class CompletionCommand implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Parameters(paramLabel = "bash|zsh", description = "The shell.")
-    @SuppressWarnings("UnusedVariable") // the script itself finds out which shell runs it
+    @SuppressWarnings("UnusedVariable") // the script detects the shell at run time
     private Shell shell = Shell.BASH;
 
     @Override
@@ -49,7 +47,7 @@ final class CompletionCommand implements Callable<Integer> {
             throw new IllegalStateException("picocli fills this in");
         }
         PrintWriter out = spec.commandLine().getOut();
-        out.print(NodeNames.askedFor(AutoComplete.bash("fabric", FabricCommand.commandLine())));
+        out.print(NodeNameCompleter.expandPlaceholders(AutoComplete.bash("fabric", FabricCommand.commandLine())));
         out.flush();
         return 0;
     }

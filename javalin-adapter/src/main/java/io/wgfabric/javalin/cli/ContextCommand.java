@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code fabric context} chooses the cluster that the other commands are about. */
+/** Implements {@code fabric context}, which selects the cluster that other commands target. */
 @Command(
         name = "context",
         description = "Keep the operator's files of several clusters by name, and choose which one commands are about"
@@ -29,10 +29,10 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric status --context paris          another one, once",
         })
 @Subcommands({
-    ContextCommand.ListContexts.class,
-    ContextCommand.Use.class,
-    ContextCommand.Add.class,
-    ContextCommand.Remove.class
+    ContextCommand.ListCommand.class,
+    ContextCommand.UseCommand.class,
+    ContextCommand.AddCommand.class,
+    ContextCommand.RemoveCommand.class
 })
 final class ContextCommand {
 
@@ -42,16 +42,16 @@ final class ContextCommand {
             description = "List the contexts; a star is beside the one that is used.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context list -o json")
-    static final class ListContexts implements Callable<Integer> {
+    static final class ListCommand implements Callable<Integer> {
         @Mixin
-        private Printer printer = new Printer();
+        private OutputPrinter printer = new OutputPrinter();
 
         @Override
         public Integer call() throws IOException {
-            ArrayNode all = JsonNodeFactory.instance.arrayNode();
+            ArrayNode rows = JsonNodeFactory.instance.arrayNode();
             TextTable table = new TextTable("USED", "NAME", "CLUSTER", "MANAGERS");
-            for (Contexts.Entry entry : Contexts.ofUser().list()) {
-                ObjectNode row = all.addObject().put("name", entry.name()).put("current", entry.isCurrent());
+            for (ContextStore.Entry entry : ContextStore.forCurrentUser().list()) {
+                ObjectNode row = rows.addObject().put("name", entry.name()).put("current", entry.isCurrent());
                 String cluster = "-";
                 List<String> managers = List.of();
                 try {
@@ -59,7 +59,7 @@ final class ContextCommand {
                     cluster = file.cluster().text();
                     managers = file.managers();
                 } catch (IOException e) {
-                    // A damaged context is listed too, so that it can be removed.
+                    // List a corrupt context too, so that the user can remove it.
                     row.put("error", e.getMessage());
                 }
                 row.put("cluster", cluster);
@@ -70,17 +70,17 @@ final class ContextCommand {
                         cluster,
                         managers.isEmpty() ? "-" : String.join(",", managers));
             }
-            printer.print(all, table::toString);
+            printer.print(rows, table::toString);
             return 0;
         }
     }
 
-    /** A command that changes the contexts and prints what it has done. */
-    abstract static class Doing implements Callable<Integer> {
+    /** Base class of the subcommands that modify contexts and print a confirmation. */
+    abstract static class ContextSubcommand implements Callable<Integer> {
         @Spec
         private @Nullable CommandSpec spec;
 
-        void say(String line) {
+        void println(String line) {
             if (spec == null) {
                 throw new IllegalStateException("picocli fills this in");
             }
@@ -95,14 +95,14 @@ final class ContextCommand {
             description = "Let commands be about this one where none is named.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context use berlin")
-    static final class Use extends Doing {
+    static final class UseCommand extends ContextSubcommand {
         @Parameters(paramLabel = "NAME", description = "The context.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
-            Contexts.ofUser().use(name);
-            say("Commands are about " + name + " from now on.");
+            ContextStore.forCurrentUser().use(name);
+            println("Commands are about " + name + " from now on.");
             return 0;
         }
     }
@@ -112,7 +112,7 @@ final class ContextCommand {
             description = "Keep a copy of an operator's file under a name; the first one is used from then on.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context add berlin --file operator.json")
-    static final class Add extends Doing {
+    static final class AddCommand extends ContextSubcommand {
         @Parameters(paramLabel = "NAME", description = "What to call it: a-z 0-9 . _ -")
         private String name = "";
 
@@ -125,11 +125,11 @@ final class ContextCommand {
 
         @Override
         public Integer call() throws IOException {
-            Contexts contexts = Contexts.ofUser();
+            ContextStore contexts = ContextStore.forCurrentUser();
             contexts.add(name, file);
-            boolean used = contexts.current().filter(name::equals).isPresent();
-            say("Context " + name + " is kept"
-                    + (used ? ", and used." : "; 'fabric context use " + name + "' uses it."));
+            boolean isCurrent = contexts.current().filter(name::equals).isPresent();
+            println("Context " + name + " is kept"
+                    + (isCurrent ? ", and used." : "; 'fabric context use " + name + "' uses it."));
             return 0;
         }
     }
@@ -140,19 +140,19 @@ final class ContextCommand {
             description = "Forget a context, and erase its copy of the operator's file.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context remove berlin")
-    static final class Remove extends Doing {
+    static final class RemoveCommand extends ContextSubcommand {
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Parameters(paramLabel = "NAME", description = "The context.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
-            var unused = Contexts.ofUser().require(name);
+            var unused = ContextStore.forCurrentUser().require(name);
             confirmation.require("Erase the credential of context " + name + "?");
-            Contexts.ofUser().remove(name);
-            say("Context " + name + " is removed.");
+            ContextStore.forCurrentUser().remove(name);
+            println("Context " + name + " is removed.");
             return 0;
         }
     }

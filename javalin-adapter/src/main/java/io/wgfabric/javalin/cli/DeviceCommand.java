@@ -36,18 +36,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric device}: nodes that have WireGuard and no agent. */
+/** Implements {@code fabric device}, which manages WireGuard clients that run no agent. */
 @Command(
         name = "device",
         description = "Add phones, laptops and routers, which have WireGuard and no agent.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric device add phone-1", "  fabric device list"})
 @Subcommands({
-    DeviceCommand.Add.class,
-    DeviceCommand.ListDevices.class,
-    DeviceCommand.Remove.class,
-    DeviceCommand.SetGateways.class,
-    DeviceCommand.Import.class
+    DeviceCommand.AddCommand.class,
+    DeviceCommand.ListCommand.class,
+    DeviceCommand.RemoveCommand.class,
+    DeviceCommand.GatewaysCommand.class,
+    DeviceCommand.ImportCommand.class
 })
 final class DeviceCommand {
     @Command(
@@ -59,12 +59,12 @@ final class DeviceCommand {
                 "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
                 "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
             })
-    static final class Add extends Inquiry {
+    static final class AddCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "Its name in the fabric.")
         private String name = "";
 
         @Option(names = "--out", paramLabel = "FILE", description = "Write this new file, and do not print it.")
-        private @Nullable Path out;
+        private @Nullable Path outputFile;
 
         @Option(names = "--qr", description = "Print a QR code; on a terminal that is done unless --out is given.")
         private boolean qr;
@@ -78,7 +78,7 @@ final class DeviceCommand {
         @Option(
                 names = "--exit",
                 description = "All its traffic goes through the gateways, which have to be exit nodes.")
-        private boolean exit;
+        private boolean useExitNode;
 
         @Option(
                 names = "--platform",
@@ -99,7 +99,7 @@ final class DeviceCommand {
         @Option(
                 names = "--ttl",
                 paramLabel = "TIME",
-                converter = HumanTime.Parser.class,
+                converter = TimeFormat.DurationConverter.class,
                 description = "It is removed after 12h, 90d; never if left out.")
         private @Nullable Duration ttl;
 
@@ -110,68 +110,73 @@ final class DeviceCommand {
                 throw new IllegalArgumentException(
                         "a QR code is a whole file for the official apps; leave out --public-key and --platform");
             }
-            List<Path> paths = paths();
-            PrivateKey made = PrivateKey.generate(new SecureRandom());
-            AddDeviceRequest wish = new AddDeviceRequest(
+            List<Path> paths = outputPaths();
+            PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
+            AddDeviceRequest request = new AddDeviceRequest(
                     new NodeName(name),
-                    publicKey == null ? made.publicKey() : PublicKey.parse(publicKey),
+                    publicKey == null ? privateKey.publicKey() : PublicKey.parse(publicKey),
                     tags,
                     routes.stream().map(Prefix::parse).toList(),
                     sameSite,
                     ttl == null ? null : ttl.toSeconds(),
-                    exit);
-            DeviceConfig config = read(managers.call("POST", "/v1/devices", wish), AddDeviceResponse.class)
+                    useExitNode);
+            DeviceConfig config = decode(client.call("POST", "/v1/devices", request), AddDeviceResponse.class)
                     .config();
-            List<String> texts = new DeviceConfigWriter(config, publicKey == null ? made : null).render(platform);
+            List<String> contents =
+                    new DeviceConfigWriter(config, publicKey == null ? privateKey : null).render(platform);
             for (int i = 0; i < paths.size(); i++) {
-                AtomicFiles.write(paths.get(i), texts.get(i).getBytes(StandardCharsets.UTF_8));
+                AtomicFiles.write(paths.get(i), contents.get(i).getBytes(StandardCharsets.UTF_8));
             }
-            String file = out == null ? texts.get(0) : null;
-            boolean code = qr || (scannable && out == null && Terminal.out());
+            String file = outputFile == null ? contents.get(0) : null;
+            boolean showQrCode = qr || (scannable && outputFile == null && Terminal.isStdoutTty());
             printer.printValue(
-                    new Added(config.id(), config.name(), config.addresses(), file),
+                    new AddResult(config.id(), config.name(), config.addresses(), file),
                     () -> Objects.toString(file, "")
-                            + (code
-                                    ? QrImage.of(texts.get(0))
+                            + (showQrCode
+                                    ? QrImage.of(contents.get(0))
                                             .map(QrImage::text)
                                             .orElse("# This file is too long for a QR code.\n")
                                     : ""));
             printer.note("Device " + name + " has " + config.addresses().get(0) + " and connects to "
                     + config.gateways().endpoint() + " by UDP. "
-                    + (out == null
+                    + (outputFile == null
                             ? "This is the only copy of its file."
                             : "It needs " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
                                     + "."));
-            if (out != null
+            if (outputFile != null
                     && platform == Platform.ANY
-                    && !DeviceConfigWriter.isValidFileName(String.valueOf(out.getFileName()))) {
+                    && !DeviceConfigWriter.isValidFileName(String.valueOf(outputFile.getFileName()))) {
                 printer.note("Some WireGuard programs refuse a file of that name; call it "
                         + DeviceConfigWriter.tunnelName(config.name()) + ".conf.");
             }
             return 0;
         }
 
-        /** @param file absent if it was written */
-        record Added(
+        /** @param file the configuration text; null if it was written to disk */
+        record AddResult(
                 NodeId id,
                 NodeName name,
                 List<Address> addresses,
                 @Nullable String file) {}
 
-        /** Returns the files to write. They are checked first: a key that cannot be written is lost. */
-        private List<Path> paths() throws IOException {
-            List<String> endings = DeviceConfigWriter.extensions(platform);
-            if (out == null) {
-                if (endings.size() > 1) {
+        /**
+         * Returns the output files. They are validated up front, because a private key that cannot be written is lost.
+         */
+        private List<Path> outputPaths() throws IOException {
+            List<String> extensions = DeviceConfigWriter.extensions(platform);
+            if (outputFile == null) {
+                if (extensions.size() > 1) {
                     throw new IllegalArgumentException(
-                            "this platform needs two files; name the first one: --out fabric" + endings.get(0));
+                            "this platform needs two files; name the first one: --out fabric" + extensions.get(0));
                 }
                 return List.of();
             }
-            String stem = out.toString().replaceFirst("\\.[a-z]+$", "");
-            List<Path> paths = endings.size() == 1
-                    ? List.of(out)
-                    : endings.stream().map(ending -> Path.of(stem + ending)).toList();
+            String stem = outputFile.toString().replaceFirst("\\.[a-z]+$", "");
+            List<Path> paths = extensions.size() == 1
+                    ? List.of(outputFile)
+                    : extensions.stream()
+                            .map(extension -> Path.of(stem + extension))
+                            .toList();
             for (Path path : paths) {
                 if (Files.exists(path)
                         || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
@@ -182,8 +187,8 @@ final class DeviceCommand {
         }
     }
 
-    private static <T> T read(JsonNode answer, Class<T> type) {
-        return RecordCodec.readResponse(answer.toString().getBytes(StandardCharsets.UTF_8), type);
+    private static <T> T decode(JsonNode response, Class<T> type) {
+        return RecordCodec.readResponse(response.toString().getBytes(StandardCharsets.UTF_8), type);
     }
 
     @Command(
@@ -192,24 +197,24 @@ final class DeviceCommand {
             description = "List the devices. 'fabric node' tags, renames and quarantines them.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device list")
-    static final class ListDevices extends Inquiry {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode devices = managers.list("/v1/nodes").removeIf(node -> !node.has("device"));
+            JsonNode devices = client.list("/v1/nodes").removeIf(node -> !node.has("device"));
             Instant now = Instant.now();
             TextTable table = new TextTable(
                     "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "FROM", "EXPIRES");
-            for (JsonNode node : Cells.byName(devices)) {
+            for (JsonNode node : TableCells.sortedByName(devices)) {
                 JsonNode state = node.path("device");
                 table.row(
-                        Cells.text(node, "name"),
-                        NodeCommand.status(Cells.text(node, "status")),
+                        TableCells.text(node, "name"),
+                        NodeCommand.colorStatus(TableCells.text(node, "status")),
                         node.at("/addresses/0").asString(),
-                        Cells.text(state, "gateway"),
-                        HumanTime.relative(node.path("lastSeen").asString(""), now),
-                        NodeCommand.transfer(node),
-                        Cells.text(state, "endpoint"),
-                        HumanTime.relative(state.path("expires").asString(""), now));
+                        TableCells.text(state, "gateway"),
+                        TimeFormat.formatRelative(node.path("lastSeen").asString(""), now),
+                        NodeCommand.formatTraffic(node),
+                        TableCells.text(state, "endpoint"),
+                        TimeFormat.formatRelative(state.path("expires").asString(""), now));
             }
             printer.print(devices, table::toString);
             return 0;
@@ -222,7 +227,7 @@ final class DeviceCommand {
             description = "Remove a device for good, and revoke the join token that it came with.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device remove phone-1")
-    static final class Remove extends NodeCommand.About {
+    static final class RemoveCommand extends NodeCommand.NodeSubcommand {
         @Parameters(paramLabel = "DEVICE", description = "Its id or name.")
         private String device = "";
 
@@ -230,7 +235,7 @@ final class DeviceCommand {
         private boolean keepToken;
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
@@ -250,10 +255,10 @@ final class DeviceCommand {
             description = "Show the hubs that devices connect to, or name them. At first they are the managers.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
-    static final class SetGateways extends Inquiry {
+    static final class GatewaysCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
-                completionCandidates = NodeNames.class,
+                completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
                 description = "These, and no others, from now on; 'none' for none.")
         private @Nullable List<String> nodes;
@@ -273,30 +278,30 @@ final class DeviceCommand {
         private boolean newKey;
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
             if (newKey) {
                 confirmation.require("Cut off every device until its file has the new key?");
             }
-            JsonNode now = nodes == null && host == null && port == null && !newKey
-                    ? managers.call("GET", "/v1/gateways", null)
-                    : managers.call(
+            JsonNode gateways = nodes == null && host == null && port == null && !newKey
+                    ? client.call("GET", "/v1/gateways", null)
+                    : client.call(
                             "PUT",
                             "/v1/gateways",
                             new SetGatewaysRequest(
-                                    nodes == null ? null : NodeCommand.networks(nodes), host, port, newKey));
-            printer.print(now, () -> text(now));
+                                    nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
+            printer.print(gateways, () -> formatGateways(gateways));
             return 0;
         }
     }
 
-    private static String text(JsonNode gateways) {
-        GatewaySettings shared = read(gateways, GatewayList.class).shared();
+    private static String formatGateways(JsonNode gateways) {
+        GatewaySettings shared = decode(gateways, GatewayList.class).shared();
         return shared == null
                 ? "There is no gateway yet; the first device makes the managers gateways.\n"
-                : "Gateways     " + Cells.joined(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
+                : "Gateways     " + TableCells.join(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
                         + "\nPublic key   " + shared.key() + "\nName server  "
                         + shared.addresses().get(0) + "\n";
     }
@@ -306,11 +311,11 @@ final class DeviceCommand {
             description = "Let the gateways take the place of a WireGuard server. Its peers keep their files.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
-    static final class Import extends Inquiry {
+    static final class ImportCommand extends ApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
-        /** The number of peers that fit into one request. */
-        private static final int BATCH = 150;
+        /** The number of peers that fit in one request. */
+        private static final int BATCH_SIZE = 150;
 
         @Parameters(paramLabel = "FILE", description = "The server's file, of wg-quick or wg-easy.")
         private Path file = Path.of("");
@@ -340,21 +345,22 @@ final class DeviceCommand {
             WgQuickServerConfig server =
                     WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             int count = server.peers().size();
-            JsonNode now = send(server, 0);
-            for (int done = BATCH; done < count; done += BATCH) {
-                printer.note(done + " of " + count
+            JsonNode gateways = importBatch(server, 0);
+            for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
+                printer.note(imported + " of " + count
                         + " peers are imported; if the rest fails, the same command goes on from here.");
-                send(server, done);
+                importBatch(server, imported);
             }
             printer.print(
-                    now,
-                    () -> text(now) + count + " peers are devices now. Stop the old server, and let its UDP port "
-                            + server.port() + " reach a gateway.\n");
+                    gateways,
+                    () -> formatGateways(gateways) + count
+                            + " peers are devices now. Stop the old server, and let its UDP port " + server.port()
+                            + " reach a gateway.\n");
             return 0;
         }
 
-        private JsonNode send(WgQuickServerConfig server, int from) throws IOException {
-            return managers.call(
+        private JsonNode importBatch(WgQuickServerConfig server, int offset) throws IOException {
+            return client.call(
                     "POST",
                     "/v1/devices/import",
                     new DeviceImportRequest(
@@ -365,9 +371,10 @@ final class DeviceCommand {
                             server.masquerades() && !noExit,
                             server.peers()
                                     .subList(
-                                            from,
+                                            offset,
                                             Math.min(
-                                                    from + BATCH, server.peers().size()))));
+                                                    offset + BATCH_SIZE,
+                                                    server.peers().size()))));
         }
     }
 }

@@ -16,25 +16,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric dns}: the names by which nodes are found. */
+/** Implements {@code fabric dns}, which manages the cluster's DNS names. */
 @Command(
         name = "dns",
         description = "List the names by which nodes find each other, and add some of your own.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
 @Subcommands({
-    DnsCommand.ListNames.class,
-    DnsCommand.Add.class,
-    DnsCommand.Remove.class,
-    DnsCommand.Domain.class,
-    DnsCommand.Upstream.class
+    DnsCommand.ListCommand.class,
+    DnsCommand.AddCommand.class,
+    DnsCommand.RemoveCommand.class,
+    DnsCommand.DomainCommand.class,
+    DnsCommand.UpstreamCommand.class
 })
 final class DnsCommand {
 
-    /** A command that asks the managers about names. */
-    abstract static class About extends Inquiry {
+    /** Base class of the subcommands that call the DNS API. */
+    abstract static class DnsSubcommand extends ApiCommand {
         JsonNode call(String method, String path, @Nullable Object body) throws IOException {
-            return managers.call(method, "/v1/dns" + path, body);
+            return client.call(method, "/v1/dns" + path, body);
         }
     }
 
@@ -44,13 +44,13 @@ final class DnsCommand {
             description = "List all names; each is found with and without the domain.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns list -o json")
-    static final class ListNames extends About {
+    static final class ListCommand extends DnsSubcommand {
         @Override
         public Integer call() throws IOException {
             JsonNode dns = call("GET", "", null);
             printer.print(dns, () -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "OF");
-                for (JsonNode row : Cells.byName(dns.path("names"))) {
+                for (JsonNode row : TableCells.sortedByName(dns.path("names"))) {
                     table.row(
                             row.path("name").asString() + "."
                                     + dns.path("domain").asString(),
@@ -58,8 +58,12 @@ final class DnsCommand {
                             row.path("target").asString(),
                             row.path("node").asBoolean() ? "a node" : "a record");
                 }
-                for (JsonNode rule : dns.path("upstreams")) {
-                    table.row(rule.path("domain").asString(), "NS", Cells.joined(rule.path("servers")), "an upstream");
+                for (JsonNode upstream : dns.path("upstreams")) {
+                    table.row(
+                            upstream.path("domain").asString(),
+                            "NS",
+                            TableCells.join(upstream.path("servers")),
+                            "an upstream");
                 }
                 return table.toString();
             });
@@ -72,7 +76,7 @@ final class DnsCommand {
             description = "Add a name that no node has. One may have several addresses.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
-    static final class Add extends About {
+    static final class AddCommand extends DnsSubcommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Without the domain.")
         private String name = "";
 
@@ -90,12 +94,12 @@ final class DnsCommand {
                         target + " makes a record of type " + record.type() + ", not " + type);
             }
             JsonNode dns = call("POST", "/records", new ApiRequests.AddDnsRecordRequest(record.name(), target));
-            printer.print(dns, () -> full(name, dns) + " is " + target + " on all nodes.\n");
+            printer.print(dns, () -> qualifiedName(name, dns) + " is " + target + " on all nodes.\n");
             return 0;
         }
     }
 
-    private static String full(String name, JsonNode dns) {
+    private static String qualifiedName(String name, JsonNode dns) {
         return name + "." + dns.path("domain").asString();
     }
 
@@ -105,14 +109,14 @@ final class DnsCommand {
             description = "Drop a name that was added, with all its addresses.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns remove db")
-    static final class Remove extends About {
+    static final class RemoveCommand extends DnsSubcommand {
         @Parameters(paramLabel = "NAME", description = "Without the domain.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             JsonNode dns = call("DELETE", "/records/" + encode(name), null);
-            printer.print(dns, () -> full(name, dns) + " is no name any more.\n");
+            printer.print(dns, () -> qualifiedName(name, dns) + " is no name any more.\n");
             return 0;
         }
     }
@@ -122,7 +126,7 @@ final class DnsCommand {
             description = "Show the domain behind each name, or set another one.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
-    static final class Domain extends About {
+    static final class DomainCommand extends DnsSubcommand {
         @Parameters(arity = "0..1", paramLabel = "DOMAIN", description = "From now on.")
         private List<String> domain = List.of();
 
@@ -144,7 +148,7 @@ final class DnsCommand {
                 "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
                 "  fabric dns upstream corp.example none"
             })
-    static final class Upstream extends About {
+    static final class UpstreamCommand extends DnsSubcommand {
         @Parameters(index = "0", paramLabel = "DOMAIN", description = "The private domain.")
         private String domain = "";
 
@@ -164,8 +168,8 @@ final class DnsCommand {
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
             JsonNode dns = call("PUT", "/upstreams", new DnsSettings.Upstream(domain, parsed));
-            String whom = parsed.isEmpty() ? "their own name servers" : String.join(", ", servers);
-            printer.print(dns, () -> "Nodes ask " + whom + " for the names in " + domain + ".\n");
+            String resolvers = parsed.isEmpty() ? "their own name servers" : String.join(", ", servers);
+            printer.print(dns, () -> "Nodes ask " + resolvers + " for the names in " + domain + ".\n");
             return 0;
         }
     }

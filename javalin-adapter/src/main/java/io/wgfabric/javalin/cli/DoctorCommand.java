@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** {@code fabric doctor}. */
+/** Implements {@code fabric doctor}, which runs diagnostics and prints the findings. */
 @Command(
         name = "doctor",
         description = "Look for what is wrong with this machine, the node on it and the managers that it knows, and say"
@@ -29,13 +29,13 @@ import tools.jackson.databind.node.JsonNodeFactory;
             "  fabric doctor --context operator.json  the managers alone, where no node is",
         })
 final class DoctorCommand implements Callable<Integer> {
-    private static final int WIDTH = 80;
+    private static final int MAX_WIDTH = 80;
 
     @Mixin
-    private ClientOptions managers = new ClientOptions();
+    private ClientOptions client = new ClientOptions();
 
     @Mixin
-    private Printer printer = new Printer();
+    private OutputPrinter printer = new OutputPrinter();
 
     @Parameters(
             arity = "0..2",
@@ -50,47 +50,48 @@ final class DoctorCommand implements Callable<Integer> {
         }
         List<Finding> findings = pair.isEmpty()
                 ? Doctor.look(
-                        managers.folder(), managers.operatorFile(), managers.namesContext(), InstantSource.system())
-                : PairChecks.look(end(pair.get(0)), end(pair.get(1)));
-        printer.print(json(findings), () -> text(findings));
+                        client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
+                : PairChecks.look(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
+        printer.print(toJson(findings), () -> format(findings));
         return findings.stream().anyMatch(finding -> finding.result() == Result.FAILED) ? 1 : 0;
     }
 
-    private PairChecks.End end(String node) throws IOException {
+    private PairChecks.End fetchNode(String node) throws IOException {
         String path = "/v1/nodes/" + ClientOptions.encode(node);
-        return new PairChecks.End(managers.call("GET", path, null), managers.list(path + "/pairs"));
+        return new PairChecks.End(client.call("GET", path, null), client.list(path + "/pairs"));
     }
 
-    private static ArrayNode json(List<Finding> findings) {
-        ArrayNode all = JsonNodeFactory.instance.arrayNode();
+    private static ArrayNode toJson(List<Finding> findings) {
+        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
         for (Finding finding : findings) {
-            all.addObject()
+            rows.addObject()
                     .put("check", finding.check())
                     .put("result", finding.result().text().toLowerCase(Locale.ROOT))
                     .put("found", finding.found())
                     .put("mend", finding.mend());
         }
-        return all;
+        return rows;
     }
 
-    static String text(List<Finding> findings) {
-        TextTable table = new TextTable("CHECK", "RESULT", "WHAT TO DO").within(WIDTH);
-        // Checks go from the machine outwards, so the first one that fails is the likely cause of the others.
+    static String format(List<Finding> findings) {
+        TextTable table = new TextTable("CHECK", "RESULT", "WHAT TO DO").withMaxWidth(MAX_WIDTH);
+        // Checks run from the host outward, so the first failure is the likely cause of the others.
         Comparator<Finding> worstFirst = Comparator.comparing(Finding::result).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
                     finding.check(),
                     switch (finding.result()) {
-                        case OK -> Colour.GREEN.of(finding.result().text());
-                        case WARNING -> Colour.YELLOW.of(finding.result().text());
-                        case FAILED -> Colour.RED.of(finding.result().text());
+                        case OK -> AnsiColor.GREEN.of(finding.result().text());
+                        case WARNING -> AnsiColor.YELLOW.of(finding.result().text());
+                        case FAILED -> AnsiColor.RED.of(finding.result().text());
                     },
                     finding.line());
         }
-        long failed = count(findings, Result.FAILED);
-        long warned = count(findings, Result.WARNING);
-        String sum = failed + warned == 0 ? "Nothing is wrong." : failed + " failed, " + warned + " to look at.";
-        return table + "\n" + sum + "\n";
+        long failures = count(findings, Result.FAILED);
+        long warnings = count(findings, Result.WARNING);
+        String summary =
+                failures + warnings == 0 ? "Nothing is wrong." : failures + " failed, " + warnings + " to look at.";
+        return table + "\n" + summary + "\n";
     }
 
     private static long count(List<Finding> findings, Result result) {

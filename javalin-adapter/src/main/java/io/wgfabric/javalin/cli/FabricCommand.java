@@ -21,11 +21,11 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The {@code fabric} command. Exit status: 0 done, 1 refused or failed, 2 wrong usage. */
+/** The root {@code fabric} command. Exit status: 0 for success, 1 for a failure or rejection, 2 for a usage error. */
 @Command(
         name = "fabric",
         mixinStandardHelpOptions = true,
-        versionProvider = FabricCommand.VersionText.class,
+        versionProvider = FabricCommand.VersionProvider.class,
         scope = ScopeType.INHERIT,
         sortOptions = false,
         usageHelpAutoWidth = true,
@@ -42,8 +42,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
     PolicyCommand.class,
     DnsCommand.class,
     ApplyCommand.class,
-    ApplyCommand.Export.class,
-    StatusCommand.class,
+    ApplyCommand.ExportCommand.class,
+    ClusterStatusCommand.class,
     OperatorCommand.class,
     KeyCommand.class,
     TimeCommand.class,
@@ -57,8 +57,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 })
 public final class FabricCommand {
 
-    /** The text before each error message for people. */
-    static final String PREFIX = "fabric: ";
+    /** The prefix of every human-readable error message. */
+    static final String ERROR_PREFIX = "fabric: ";
 
     private static final String[] EXAMPLES = {
         "  fabric server init                     found a cluster on this machine",
@@ -69,11 +69,11 @@ public final class FabricCommand {
         "  fabric doctor                          what is wrong, and how to mend it",
     };
 
-    /** Provides the version, which is read only when somebody asks for it. */
-    static final class VersionText implements IVersionProvider {
+    /** Supplies the version, which is read only on demand. */
+    static final class VersionProvider implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            return new String[] {Start.version()};
+            return new String[] {FabricMain.version()};
         }
     }
 
@@ -83,85 +83,97 @@ public final class FabricCommand {
     private FabricCommand() {}
 
     /**
-     * Returns the command, ready to execute.
+     * Builds the picocli command line, ready to execute.
      *
-     * @param arguments the command line that it is for, which needs only a part of the commands; none for all of them
+     * @param arguments the arguments to be executed, so that only the required subcommands are loaded; empty to load
+     *     all
      */
     public static CommandLine commandLine(String... arguments) {
         FabricCommand root = new FabricCommand();
-        CommandLine line = new CommandLine(root);
+        CommandLine commandLine = new CommandLine(root);
         if (arguments.length == 0) {
-            CommandTree.addAll(line);
+            CommandTree.addAll(commandLine);
         } else {
-            CommandTree.add(line, List.of(arguments));
+            CommandTree.add(commandLine, List.of(arguments));
         }
-        // This comes after the subcommands were added, since they would inherit it.
-        line.getCommandSpec().usageMessage().footerHeading("%nExamples:%n").footer(EXAMPLES);
-        line.setCaseInsensitiveEnumValuesAllowed(true);
-        line.setColorScheme(Help.defaultColorScheme(Terminal.current().colours ? Ansi.ON : Ansi.OFF));
-        Execution execution = root.new Execution();
-        return line.setExecutionStrategy(execution)
-                .setParameterExceptionHandler(execution)
-                .setExecutionExceptionHandler(execution);
+        // Set the footer after adding the subcommands, which would otherwise inherit it.
+        commandLine
+                .getCommandSpec()
+                .usageMessage()
+                .footerHeading("%nExamples:%n")
+                .footer(EXAMPLES);
+        commandLine.setCaseInsensitiveEnumValuesAllowed(true);
+        commandLine.setColorScheme(Help.defaultColorScheme(Terminal.current().colorEnabled ? Ansi.ON : Ansi.OFF));
+        ExecutionHandler handler = root.new ExecutionHandler();
+        return commandLine
+                .setExecutionStrategy(handler)
+                .setParameterExceptionHandler(handler)
+                .setExecutionExceptionHandler(handler);
     }
 
-    /** Runs a command, and says why it failed. Java cannot archive lambdas of picocli's interfaces, which are too old. */
-    private final class Execution
+    /**
+     * Executes a command and reports its errors. Not lambdas, because CDS cannot archive lambdas of picocli's
+     * old-format interfaces.
+     */
+    private final class ExecutionHandler
             implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
         @Override
         public int execute(ParseResult parsed) {
-            Logs.configure(verbose ? Level.FINE : Level.INFO, verbose);
+            ConsoleLogging.configure(verbose ? Level.FINE : Level.INFO, verbose);
             return new CommandLine.RunLast().execute(parsed);
         }
 
         @Override
         public int handleParseException(ParameterException e, String[] arguments) {
-            return misused(e);
+            return reportUsageError(e);
         }
 
         @Override
         public int handleExecutionException(Exception e, CommandLine command, ParseResult parsed) {
-            return failed(e, command.getErr(), command.getCommandSpec().qualifiedName(), verbose);
+            return reportFailure(e, command.getErr(), command.getCommandSpec().qualifiedName(), verbose);
         }
     }
 
-    private static int misused(ParameterException e) {
+    private static int reportUsageError(ParameterException e) {
         CommandLine command = e.getCommandLine();
-        String help = "see '" + command.getCommandSpec().qualifiedName() + " --help'";
-        List<String> meant = e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
+        String hint = "see '" + command.getCommandSpec().qualifiedName() + " --help'";
+        List<String> suggestions =
+                e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         command.getErr()
-                .println(PREFIX + OneLine.of(e) + "; "
-                        + (meant.isEmpty() ? "" : "did you mean " + String.join(" or ", meant) + "? ") + help);
+                .println(ERROR_PREFIX + ErrorMessages.oneLine(e) + "; "
+                        + (suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ")
+                        + hint);
         return CommandLine.ExitCode.USAGE;
     }
 
-    /** Says why a command failed, and returns its exit status. */
-    static int failed(Exception e, PrintWriter err, String command, boolean verbose) {
-        // A malformed value, such as a name or a port, is wrong usage like an unknown option.
-        boolean misused = OneLine.unwrap(e) instanceof IllegalArgumentException;
-        String help = misused ? "; see '" + command + " --help'" : "";
-        RequestId request = OneLine.unwrap(e) instanceof ControlException refused ? refused.request() : null;
-        Logs.say(err, Level.SEVERE, PREFIX, OneLine.of(e) + help, request);
+    /** Prints the error of a failed command and returns its exit status. */
+    static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
+        // A malformed value, such as a name or port, is a usage error, like an unknown option.
+        boolean isUsageError = ErrorMessages.unwrap(e) instanceof IllegalArgumentException;
+        String hint = isUsageError ? "; see '" + command + " --help'" : "";
+        RequestId requestId =
+                ErrorMessages.unwrap(e) instanceof ControlException rejection ? rejection.request() : null;
+        ConsoleLogging.printMessage(err, Level.SEVERE, ERROR_PREFIX, ErrorMessages.oneLine(e) + hint, requestId);
         if (verbose) {
             e.printStackTrace(err);
         }
-        return misused ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
+        return isUsageError ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
     }
 
-    /** Returns a writer of UTF-8: without a locale Java would print question marks for the blocks of a QR code. */
-    static PrintWriter writer(PrintStream stream) {
+    /** Returns a UTF-8 writer. Without a locale, Java would print the blocks of a QR code as question marks. */
+    static PrintWriter utf8Writer(PrintStream stream) {
         return new PrintWriter(stream, true, StandardCharsets.UTF_8);
     }
 
-    /** Runs a command as all that this process does, and returns its exit status. */
+    /** Runs a command as the process's only task and returns its exit status. */
     static int run(String[] arguments) {
-        // Picocli would search all jars for Groovy, and load the classes of all types that it can read.
+        // Stop picocli from scanning the class path for Groovy and from loading converters for unused types.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", "java.(sql|time).[^DI].*");
-        int status = commandLine(arguments).setOut(writer(System.out)).execute(arguments);
-        // Before Java ends it waits 0.3 s for a thread in native code, and the HTTP client of Java 17 cannot be closed.
-        // A node's own clients stay, since it may say good-bye on its way out.
-        if (!Start.isNode(arguments)) {
+        int status = commandLine(arguments).setOut(utf8Writer(System.out)).execute(arguments);
+        // On exit the JVM waits 0.3 s for threads in native code, and Java 17's HTTP client cannot be closed, so
+        // interrupt its selector threads. A node keeps its clients, because it may deregister during shutdown.
+        if (!FabricMain.startsNode(arguments)) {
             Thread.getAllStackTraces().keySet().stream()
                     .filter(thread -> thread.getName().endsWith("-SelectorManager"))
                     .forEach(Thread::interrupt);

@@ -7,33 +7,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Makes a node's name out of this machine's name. */
+/** Derives a node name from the hostname. */
 final class HostName {
-    /**
-     * The file with the host's name in Linux. Java's own method needs an address for the name, which a fresh machine
-     * may not have.
-     */
-    private static final Path KERNEL = Path.of("/proc/sys/kernel/hostname");
+    /** Preferred on Linux, because Java's own lookup must resolve the hostname, which may fail on a new host. */
+    private static final Path HOSTNAME_FILE = Path.of("/proc/sys/kernel/hostname");
 
     private HostName() {}
 
-    /**
-     * Returns the first label of the host's name, in lower case and with a dash for each character that a node's name
-     * must not have.
-     */
-    static String asNodeName(String otherwise) {
-        return asNodeName(KERNEL, otherwise);
+    /** Returns the first label of the hostname in lowercase, with each invalid character replaced by a dash. */
+    static String toNodeName(String fallback) {
+        return toNodeName(HOSTNAME_FILE, fallback);
     }
 
-    static String asNodeName(Path kernel, String otherwise) {
+    static String toNodeName(Path hostnameFile, String fallback) {
         try {
-            String name = Files.exists(kernel)
-                    ? Files.readString(kernel)
+            String name = Files.exists(hostnameFile)
+                    ? Files.readString(hostnameFile)
                     : InetAddress.getLocalHost().getHostName();
             String label = name.strip().split("\\.", -1)[0];
             return new NodeName(label.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9-]", "-")).text();
         } catch (IOException | IllegalArgumentException e) {
-            return otherwise;
+            return fallback;
         }
     }
 }

@@ -16,28 +16,28 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code fabric ipam}: the address pools. */
+/** Implements {@code fabric ipam}, which manages address pools and reservations. */
 @Command(
         name = "ipam",
         description = "List the address pools and what their addresses are used for, and change that.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric ipam list", "  fabric ipam reserve 10.120.0.9 --for db-1"})
 @Subcommands({
-    IpamCommand.ListAddresses.class,
-    IpamCommand.Reserve.class,
-    IpamCommand.Release.class,
-    IpamCommand.AddPool.class
+    IpamCommand.ListCommand.class,
+    IpamCommand.ReserveCommand.class,
+    IpamCommand.ReleaseCommand.class,
+    IpamCommand.AddPoolCommand.class
 })
 final class IpamCommand {
 
-    /** A command that asks the managers about addresses. */
-    abstract static class About extends Inquiry {
-        JsonNode list(String what) throws IOException {
-            return managers.list("/v1/ipam/" + what);
+    /** Base class of the subcommands that call the IPAM API. */
+    abstract static class IpamSubcommand extends ApiCommand {
+        JsonNode list(String resource) throws IOException {
+            return client.list("/v1/ipam/" + resource);
         }
 
-        JsonNode call(String method, String what, @Nullable Object body) throws IOException {
-            return managers.call(method, "/v1/ipam/" + what, body);
+        JsonNode call(String method, String resource, @Nullable Object body) throws IOException {
+            return client.call(method, "/v1/ipam/" + resource, body);
         }
     }
 
@@ -47,19 +47,19 @@ final class IpamCommand {
             description = "List the pools, the addresses in use, and when those that came back are free again.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam list -o json")
-    static final class ListAddresses extends About {
+    static final class ListCommand extends IpamSubcommand {
         @Override
         public Integer call() throws IOException {
-            ObjectNode all = JsonNodeFactory.instance.objectNode();
-            all.set("pools", list("pools"));
-            all.set("addresses", list("addresses"));
-            printer.print(all, () -> table(all));
+            ObjectNode ipam = JsonNodeFactory.instance.objectNode();
+            ipam.set("pools", list("pools"));
+            ipam.set("addresses", list("addresses"));
+            printer.print(ipam, () -> table(ipam));
             return 0;
         }
 
-        private static String table(JsonNode all) {
+        private static String table(JsonNode ipam) {
             TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "RESTING");
-            for (JsonNode pool : all.path("pools")) {
+            for (JsonNode pool : ipam.path("pools")) {
                 pools.row(
                         pool.path("pool").asString(),
                         pool.path("size").asString(),
@@ -69,13 +69,15 @@ final class IpamCommand {
             }
             Instant now = Instant.now();
             TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "FOR", "FREE");
-            for (JsonNode row : all.path("addresses")) {
+            for (JsonNode row : ipam.path("addresses")) {
                 addresses.row(
                         row.path("address").asString(),
                         row.path("state").asString(),
-                        Cells.text(row, "name"),
-                        row.path("reservedFor").isString() ? Cells.text(row, "reservedFor") : Cells.text(row, "token"),
-                        HumanTime.relative(row.path("usableFrom").asString(""), now));
+                        TableCells.text(row, "name"),
+                        row.path("reservedFor").isString()
+                                ? TableCells.text(row, "reservedFor")
+                                : TableCells.text(row, "token"),
+                        TimeFormat.formatRelative(row.path("usableFrom").asString(""), now));
             }
             return pools + "\n" + addresses;
         }
@@ -86,10 +88,10 @@ final class IpamCommand {
             description = "Keep an address for one node: the one that has it, or the next of that name to join.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam reserve 10.120.0.9 --for db-1")
-    static final class Reserve extends About {
+    static final class ReserveCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "IP",
-                converter = TokenCommand.AddressParser.class,
+                converter = TokenCommand.AddressConverter.class,
                 description = "An address of a pool.")
         private Address address = Address.parse("0.0.0.0");
 
@@ -110,10 +112,10 @@ final class IpamCommand {
             description = "Drop an address's reservation; if it has none, end its rest before its time.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam release 10.120.0.9")
-    static final class Release extends About {
+    static final class ReleaseCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "IP",
-                converter = TokenCommand.AddressParser.class,
+                converter = TokenCommand.AddressConverter.class,
                 description = "An address of a pool.")
         private Address address = Address.parse("0.0.0.0");
 
@@ -121,7 +123,8 @@ final class IpamCommand {
         public Integer call() throws IOException {
             JsonNode row = call("DELETE", "addresses/" + encode(address.toString()), null);
             printer.print(
-                    row, () -> "Address " + address + " is released; it is " + Cells.text(row, "state") + " now.\n");
+                    row,
+                    () -> "Address " + address + " is released; it is " + TableCells.text(row, "state") + " now.\n");
             return 0;
         }
     }
@@ -131,20 +134,20 @@ final class IpamCommand {
             description = "Let nodes have addresses of one more prefix, once those before it are used up.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam add-pool 100.65.0.0/16")
-    static final class AddPool extends About {
+    static final class AddPoolCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "CIDR",
-                converter = PoolOptions.PrefixParser.class,
+                converter = PoolOptions.PrefixConverter.class,
                 description = "Of 10/8, 172.16/12, 192.168/16, 100.64/10 or fd00::/8; it overlaps with no other.")
         private @Nullable Prefix pool;
 
         @Override
         public Integer call() throws IOException {
-            JsonNode added = call("POST", "pools", new ApiRequests.AddPoolRequest(pool));
+            JsonNode response = call("POST", "pools", new ApiRequests.AddPoolRequest(pool));
             printer.print(
-                    added,
+                    response,
                     () -> "Pool " + pool + " is added; it has "
-                            + added.path("size").asString() + " addresses.\n");
+                            + response.path("size").asString() + " addresses.\n");
             return 0;
         }
     }

@@ -11,17 +11,16 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric key}: the keys that the cluster signs with. */
+/** Implements {@code fabric key}, which manages the cluster's signing keys. */
 @Command(
         name = "key",
         description = "List and rotate the keys that sign join tokens, configurations and certificates.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric key list", "  fabric key rotate token"})
-@Subcommands({KeyCommand.ListKeys.class, KeyCommand.Rotate.class, KeyCommand.Retire.class})
+@Subcommands({KeyCommand.ListCommand.class, KeyCommand.RotateCommand.class, KeyCommand.RetireCommand.class})
 final class KeyCommand {
 
-    /** Takes {@code token}, {@code config} or {@code authority}. */
-    static final class KeyParser implements ITypeConverter<SigningKeyType> {
+    static final class SigningKeyConverter implements ITypeConverter<SigningKeyType> {
         @Override
         public SigningKeyType convert(String text) {
             try {
@@ -38,10 +37,10 @@ final class KeyCommand {
             description = "List the signing keys and how far their rotation is.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric key list")
-    static final class ListKeys extends Inquiry {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode keys = managers.list("/v1/signing-keys");
+            JsonNode keys = client.list("/v1/signing-keys");
             printer.print(keys, () -> table(keys));
             return 0;
         }
@@ -52,13 +51,16 @@ final class KeyCommand {
             description = "Begin to sign with a new key; the old one is retired when nothing depends on it any more.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric key rotate token", "  fabric key rotate config", "  fabric key rotate authority"})
-    static final class Rotate extends Inquiry {
-        @Parameters(paramLabel = "KEY", converter = KeyParser.class, description = "token, config or authority.")
+    static final class RotateCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = SigningKeyConverter.class,
+                description = "token, config or authority.")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = managers.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null);
+            JsonNode row = client.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null);
             printer.print(
                     row,
                     () -> "Key " + row.path("newest").asInt()
@@ -73,31 +75,36 @@ final class KeyCommand {
                     + " nodes that still have a certificate of the old authority are shut out.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric key retire token", "  fabric key retire authority --yes"})
-    static final class Retire extends Inquiry {
-        @Parameters(paramLabel = "KEY", converter = KeyParser.class, description = "token, config or authority.")
+    static final class RetireCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = SigningKeyConverter.class,
+                description = "token, config or authority.")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
-            JsonNode now = managers.list("/v1/signing-keys")
+            JsonNode current = client.list("/v1/signing-keys")
                     .valueStream()
                     .filter(row -> row.path("key").asString().equals(key.text()))
                     .findFirst()
                     .orElseThrow();
-            int old = now.path("oldest").asInt();
-            int behind = old < now.path("used").asInt() ? now.path("behind").asInt(0) : 0;
-            if (behind > 0 && !confirmation.isGiven()) {
+            int oldest = current.path("oldest").asInt();
+            int outdatedNodes = oldest < current.path("used").asInt()
+                    ? current.path("behind").asInt(0)
+                    : 0;
+            if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
                 throw new IOException(
                         "nodes that are not known to have a certificate of the new authority, and would have"
-                                + " to join again: " + behind
+                                + " to join again: " + outdatedNodes
                                 + "; wait until 'fabric key list' shows 0 of them, or repeat this with --yes");
             }
             confirmation.require("Believe nothing any more that the old " + key.text() + " key signed?");
-            JsonNode row = managers.call(
-                    "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(old));
+            JsonNode row = client.call(
+                    "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(oldest));
             printer.print(row, () -> "Only key " + row.path("used").asInt() + " is believed.\n");
             return 0;
         }
@@ -115,7 +122,7 @@ final class KeyCommand {
                     key.path("newest").asInt(),
                     key.path("newest").asInt() == 1
                             ? "-"
-                            : HumanTime.relative(key.path("since").asString(), now),
+                            : TimeFormat.formatRelative(key.path("since").asString(), now),
                     key.path("behind").isInt() ? key.path("behind").asString() : "-");
         }
         return table.toString();

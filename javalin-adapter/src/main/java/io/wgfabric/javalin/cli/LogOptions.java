@@ -3,15 +3,15 @@ package io.wgfabric.javalin.cli;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The options of the log that a long-running program writes. */
+/** Logging options of the long-running commands. */
 final class LogOptions {
 
-    /** The form of a line of the log. */
+    /** The output format of log records. */
     enum LogFormat {
         TEXT,
         JSON;
 
-        /** Returns the name as users write it and shells complete it. */
+        /** Returns the lowercase name used on the command line. */
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
@@ -25,15 +25,16 @@ final class LogOptions {
             description = "A line of text, or a JSON object a line (env FABRIC_LOG_FORMAT); text if left out.")
     private LogFormat format = LogFormat.TEXT;
 
-    void read(PlainLine line) {
-        format = LogFormat.valueOf(
-                line.take("--log-format", "FABRIC_LOG_FORMAT").orElse("text").toUpperCase(Locale.ROOT));
+    void readOptions(FastArgParser parser) {
+        format = LogFormat.valueOf(parser.consume("--log-format", "FABRIC_LOG_FORMAT")
+                .orElse("text")
+                .toUpperCase(Locale.ROOT));
     }
 
-    /** Applies the options to all records from now on. */
+    /** Applies the options to all subsequent log records. */
     void apply() {
         if (format == LogFormat.JSON) {
-            Logs.useJson();
+            ConsoleLogging.useJson();
         }
     }
 }

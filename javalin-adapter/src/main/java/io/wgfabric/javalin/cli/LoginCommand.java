@@ -28,7 +28,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric operator login} is no {@link Inquiry}, which a manager would run: it writes the user's files, and waits. */
+/**
+ * Implements {@code fabric operator login}. It is not an {@link ApiCommand}, which a manager process could run, because
+ * it writes the user's files and waits for sign-in.
+ */
 @Command(
         name = "login",
         description = "Sign this terminal in at the cluster's identity provider. With an operator's credential instead:"
@@ -39,16 +42,16 @@ import tools.jackson.databind.JsonNode;
             "  fabric operator login                             again; or the link",
         })
 final class LoginCommand implements Callable<Integer> {
-    private static final Pattern PIN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
+    private static final Pattern PIN_PATTERN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
 
     @Mixin
-    private ClientOptions managers = new ClientOptions();
+    private ClientOptions clientOptions = new ClientOptions();
 
     @Mixin
-    private Printer printer = new Printer();
+    private OutputPrinter printer = new OutputPrinter();
 
     @Mixin
-    private ManagerOption places = new ManagerOption();
+    private ManagerAddressOption managerOption = new ManagerAddressOption();
 
     @Option(
             names = "--pin",
@@ -60,65 +63,66 @@ final class LoginCommand implements Callable<Integer> {
             names = "--as",
             paramLabel = "NAME",
             description = "The name of the new context; the cluster's id if left out.")
-    private @Nullable String name;
+    private @Nullable String contextName;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (pin != null) {
-            signInFirst(pin);
+            signInWithPin(pin);
             return 0;
         }
-        Path file = managers.operatorFile();
-        OperatorFile known = file == null ? null : OperatorFile.read(file);
-        if (file == null || known == null || known.signIn() == null) {
+        Path file = clientOptions.operatorFile();
+        OperatorFile existing = file == null ? null : OperatorFile.read(file);
+        if (file == null || existing == null || existing.signIn() == null) {
             printLink();
         } else {
-            signIn(known, offer(ManagerClients.anonymous(known)), file);
+            signIn(existing, fetchProvider(ManagerClients.anonymous(existing)), file);
         }
         return 0;
     }
 
-    private void signInFirst(String text) throws IOException, InterruptedException {
-        Matcher parts = PIN.matcher(text);
-        if (!parts.matches() || places.texts().isEmpty()) {
+    private void signInWithPin(String pinText) throws IOException, InterruptedException {
+        Matcher matcher = PIN_PATTERN.matcher(pinText);
+        if (!matcher.matches() || managerOption.addressStrings().isEmpty()) {
             throw new IllegalArgumentException("copy the line with --manager and --pin from the page's sign-in");
         }
-        ClusterId cluster = new ClusterId(parts.group(1));
-        String context = name == null ? cluster.text() : name;
-        Contexts contexts = Contexts.ofUser();
-        Path file = contexts.placeOfPerson(context);
+        ClusterId cluster = new ClusterId(matcher.group(1));
+        String context = contextName == null ? cluster.text() : contextName;
+        ContextStore contexts = ContextStore.forCurrentUser();
+        Path file = contexts.userCredentialFile(context);
         PinnedTrustManager trust =
-                new PinnedTrustManager(cluster, Bytes.parseHex(parts.group(2)), InstantSource.system());
-        IdentityProviderInfo offer = offer(new ControlClient(TlsContexts.context(trust), places.texts(), null));
-        Bytes authority = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
-        signIn(new OperatorFile(cluster, places.texts(), authority, ""), offer, file);
+                new PinnedTrustManager(cluster, Bytes.parseHex(matcher.group(2)), InstantSource.system());
+        IdentityProviderInfo provider =
+                fetchProvider(new ControlClient(TlsContexts.context(trust), managerOption.addressStrings(), null));
+        Bytes caCertificate = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
+        signIn(new OperatorFile(cluster, managerOption.addressStrings(), caCertificate, ""), provider, file);
         contexts.use(context);
     }
 
-    private static IdentityProviderInfo offer(ControlClient client) throws IOException {
-        IdentityProviderInfo offer =
+    private static IdentityProviderInfo fetchProvider(ControlClient client) throws IOException {
+        IdentityProviderInfo provider =
                 client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
-        if (offer == null) {
+        if (provider == null) {
             throw new IOException("this cluster has no identity provider; ask an admin for an operator's file");
         }
-        return offer;
+        return provider;
     }
 
-    /** The file is written only once a manager has accepted the person. */
-    private void signIn(OperatorFile cluster, IdentityProviderInfo offer, Path file)
+    /** Signs the user in, and writes the credential file only after a manager has accepted the sign-in. */
+    private void signIn(OperatorFile base, IdentityProviderInfo provider, Path file)
             throws IOException, InterruptedException {
-        OpenIdClient.Tokens tokens = OpenIdClient.discover(offer.issuer(), offer.client())
+        OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
                 .signInDevice(
-                        offer.scopes(),
-                        (page, code) -> printer.progress(
-                                "Open " + page + " in any browser; the code is " + code + ". Waiting."));
+                        provider.scopes(),
+                        (verificationUrl, code) -> printer.progress(
+                                "Open " + verificationUrl + " in any browser; the code is " + code + ". Waiting."));
         OperatorFile signedIn = new OperatorFile(
-                cluster.cluster(),
-                cluster.managers(),
-                cluster.authority(),
+                base.cluster(),
+                base.managers(),
+                base.authority(),
                 tokens.idToken(),
                 OperatorFile.OidcSession.of(
-                        offer.issuer(), offer.client(), tokens.refreshToken(), offer.recheckSeconds()));
+                        provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds()));
         ApiResponses.SessionInfo session =
                 ManagerClients.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
@@ -127,12 +131,14 @@ final class LoginCommand implements Callable<Integer> {
     }
 
     private void printLink() throws IOException {
-        JsonNode made = managers.call("POST", "/v1/sign-in/links", null);
-        String link = made.path("link").asString();
+        JsonNode response = clientOptions.call("POST", "/v1/sign-in/links", null);
+        String link = response.path("link").asString();
         printer.print(
-                made,
-                () -> (Terminal.out() ? QrImage.of(link).map(QrImage::text).orElse("") : "")
+                response,
+                () -> (Terminal.isStdoutTty()
+                                ? QrImage.of(link).map(QrImage::text).orElse("")
+                                : "")
                         + "This link opens the web page as you, once, until "
-                        + made.path("expires").asString() + ":\n\n    " + link + "\n");
+                        + response.path("expires").asString() + ":\n\n    " + link + "\n");
     }
 }

@@ -11,18 +11,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric mesh}: the settings of the mesh as a whole. */
+/** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
 @Command(
         name = "mesh",
         description = "Show and change the topology, how often keys are rotated unasked, and pre-shared keys.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
-@Subcommands({MeshCommand.Show.class, MeshCommand.Change.class})
+@Subcommands({MeshCommand.ShowCommand.class, MeshCommand.SetCommand.class})
 final class MeshCommand {
     private static final String PATH = "/v1/mesh";
 
-    /** Takes {@code mesh} or {@code hub}. */
-    static final class TopologyParser implements ITypeConverter<Topology> {
+    static final class TopologyConverter implements ITypeConverter<Topology> {
         @Override
         public Topology convert(String text) {
             try {
@@ -33,27 +32,26 @@ final class MeshCommand {
         }
     }
 
-    /** Takes a time, or {@code never}. */
-    static final class AgeParser implements ITypeConverter<Duration> {
+    /** Converts a duration, or {@code never} to zero. */
+    static final class RotationIntervalConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
-            return text.equals("never") ? Duration.ZERO : new HumanTime.Parser().convert(text);
+            return text.equals("never") ? Duration.ZERO : new TimeFormat.DurationConverter().convert(text);
         }
     }
 
-    /** On or off. A boolean would not do, since picocli takes it for an option without a value. */
-    private enum Switch {
+    /** An on/off option value. Picocli would treat a boolean as a flag without a value. */
+    private enum Toggle {
         ON,
         OFF
     }
 
-    /** Takes {@code on} or {@code off}. */
-    static final class SwitchParser implements ITypeConverter<Switch> {
+    static final class ToggleConverter implements ITypeConverter<Toggle> {
         @Override
-        public Switch convert(String text) {
+        public Toggle convert(String text) {
             return switch (text) {
-                case "on" -> Switch.ON;
-                case "off" -> Switch.OFF;
+                case "on" -> Toggle.ON;
+                case "off" -> Toggle.OFF;
                 default -> throw new TypeConversionException("it is on or off");
             };
         }
@@ -64,11 +62,11 @@ final class MeshCommand {
             description = "Show the topology, its hubs, how often keys are rotated unasked, and pre-shared keys.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric mesh show -o json")
-    static final class Show extends Inquiry {
+    static final class ShowCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode mesh = managers.call("GET", PATH, null);
-            printer.print(mesh, () -> text(mesh));
+            JsonNode mesh = client.call("GET", PATH, null);
+            printer.print(mesh, () -> format(mesh));
             return 0;
         }
     }
@@ -83,63 +81,64 @@ final class MeshCommand {
                 "  fabric mesh set --rotate-every never",
                 "  fabric mesh set --pre-shared-keys on   as nodes get new keys",
             })
-    static final class Change extends Inquiry {
+    static final class SetCommand extends ApiCommand {
         @Option(
                 names = "--topology",
                 paramLabel = "mesh|hub",
-                converter = TopologyParser.class,
+                converter = TopologyConverter.class,
                 description = "Who has a tunnel with whom: each with each, or all with the hubs.")
         private @Nullable Topology topology;
 
         @Option(
                 names = "--rotate-every",
                 paramLabel = "TIME",
-                converter = AgeParser.class,
+                converter = RotationIntervalConverter.class,
                 description = "Rotate the keys of a node once they are so old, such as 12h or 30d; or never.")
         private @Nullable Duration rotateEvery;
 
         @Option(
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
-                converter = SwitchParser.class,
+                converter = ToggleConverter.class,
                 description = "Give each pair a pre-shared key, too. Every agent has to be of this version or newer.")
-        private @Nullable Switch presharedKeys;
+        private @Nullable Toggle presharedKeys;
 
         @Override
         public Integer call() throws IOException {
-            boolean policy = topology != null || rotateEvery != null;
-            ApiRequests.SetPresharedKeysRequest preshared =
-                    presharedKeys == null ? null : new ApiRequests.SetPresharedKeysRequest(presharedKeys == Switch.ON);
-            if (policy && preshared != null) {
-                var unused = setPolicy();
+            boolean settingsChanged = topology != null || rotateEvery != null;
+            ApiRequests.SetPresharedKeysRequest pskRequest =
+                    presharedKeys == null ? null : new ApiRequests.SetPresharedKeysRequest(presharedKeys == Toggle.ON);
+            if (settingsChanged && pskRequest != null) {
+                var unused = updateSettings();
             }
-            JsonNode mesh = preshared == null ? setPolicy() : managers.call("PUT", PATH + "/preshared-keys", preshared);
-            printer.print(mesh, () -> text(mesh));
+            JsonNode mesh =
+                    pskRequest == null ? updateSettings() : client.call("PUT", PATH + "/preshared-keys", pskRequest);
+            printer.print(mesh, () -> format(mesh));
             return 0;
         }
 
-        private JsonNode setPolicy() throws IOException {
-            JsonNode before = managers.call("GET", PATH, null);
-            String wanted = topology == null ? before.path("topology").asString() : topology.text();
-            JsonNode age = before.path("rotateEverySeconds");
-            long seconds = rotateEvery == null ? age.asLong(0) : rotateEvery.toSeconds();
-            return managers.call(
-                    "PUT", PATH, new ApiRequests.MeshSettingsRequest(wanted, seconds > 0 ? seconds : null));
+        private JsonNode updateSettings() throws IOException {
+            JsonNode current = client.call("GET", PATH, null);
+            String newTopology = topology == null ? current.path("topology").asString() : topology.text();
+            JsonNode currentInterval = current.path("rotateEverySeconds");
+            long seconds = rotateEvery == null ? currentInterval.asLong(0) : rotateEvery.toSeconds();
+            return client.call(
+                    "PUT", PATH, new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null));
         }
     }
 
-    private static String text(JsonNode mesh) {
+    private static String format(JsonNode mesh) {
         JsonNode seconds = mesh.path("rotateEverySeconds");
-        long waiting = mesh.path("toBeRotated").asLong();
+        long pendingNodes = mesh.path("toBeRotated").asLong();
         return "Topology      " + mesh.path("topology").asString() + '\n'
-                + "Hubs          " + Cells.joined(mesh.path("hubs")) + '\n'
+                + "Hubs          " + TableCells.join(mesh.path("hubs")) + '\n'
                 + "Keys rotated  "
                 + (seconds.isMissingNode()
                         ? "when asked for"
-                        : "after " + HumanTime.text(Duration.ofSeconds(seconds.asLong())))
+                        : "after " + TimeFormat.formatDuration(Duration.ofSeconds(seconds.asLong())))
                 + '\n'
                 + "Pre-shared    " + (mesh.path("presharedKeys").asBoolean() ? "on" : "off")
-                + (waiting == 0 ? "" : ", " + waiting + " nodes have yet to get keys for it")
+                + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes have yet to get keys for it")
                 + '\n';
     }
 }

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** {@code fabric node}: the members of the cluster. */
+/** Implements {@code fabric node}, which lists and manages the cluster's nodes. */
 @Command(
         name = "node",
         description = "List the nodes of the cluster and act on them.",
@@ -40,29 +40,29 @@ import tools.jackson.databind.node.JsonNodeFactory;
             "  fabric node quarantine web-1 --reason \"laptop lost\"",
         })
 @Subcommands({
-    NodeCommand.ListNodes.class,
-    NodeCommand.Show.class,
-    NodeCommand.Approve.class,
-    NodeCommand.Quarantine.class,
-    NodeCommand.Release.class,
-    NodeCommand.Rotate.class,
-    NodeCommand.Renew.class,
-    NodeCommand.Rename.class,
-    NodeCommand.Tag.class,
-    NodeCommand.Hub.class,
-    NodeCommand.Routes.class,
-    NodeCommand.Remove.class
+    NodeCommand.ListCommand.class,
+    NodeCommand.ShowCommand.class,
+    NodeCommand.ApproveCommand.class,
+    NodeCommand.QuarantineCommand.class,
+    NodeCommand.ReleaseCommand.class,
+    NodeCommand.RotateCommand.class,
+    NodeCommand.RenewCommand.class,
+    NodeCommand.RenameCommand.class,
+    NodeCommand.TagCommand.class,
+    NodeCommand.HubCommand.class,
+    NodeCommand.RoutesCommand.class,
+    NodeCommand.RemoveCommand.class
 })
 final class NodeCommand {
 
-    /** A command that asks the managers about nodes, or changes one. */
-    abstract static class About extends Inquiry {
+    /** Base class of the subcommands that call the node API. */
+    abstract static class NodeSubcommand extends ApiCommand {
         JsonNode call(String method, String node, String action, @Nullable Object body) throws IOException {
-            return managers.call(method, "/v1/nodes/" + encode(node) + action, body);
+            return client.call(method, "/v1/nodes/" + encode(node) + action, body);
         }
 
         JsonNode list() throws IOException {
-            return managers.list("/v1/nodes");
+            return client.list("/v1/nodes");
         }
     }
 
@@ -72,9 +72,9 @@ final class NodeCommand {
             description = "List all nodes.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node list", "  fabric node list --watch", "  fabric node list -o wide"})
-    static final class ListNodes extends Inquiry {
+    static final class ListCommand extends ApiCommand {
         @Mixin
-        private Watching watching = new Watching();
+        private WatchOption watchOption = new WatchOption();
 
         @Option(names = "--all", description = "Also those that were removed in the last 30 days.")
         private boolean all;
@@ -86,15 +86,15 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            return watching.show(
+            return watchOption.show(
                     printer,
-                    () -> managers.list(all ? "/v1/nodes?all=true" : "/v1/nodes"),
+                    () -> client.list(all ? "/v1/nodes?all=true" : "/v1/nodes"),
                     nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
         }
 
         private static String names(JsonNode nodes) {
-            return Cells.byName(nodes).stream()
-                    .map(node -> Cells.text(node, "name") + "\n")
+            return TableCells.sortedByName(nodes).stream()
+                    .map(node -> TableCells.text(node, "name") + "\n")
                     .collect(Collectors.joining());
         }
     }
@@ -104,14 +104,17 @@ final class NodeCommand {
             description = "Show all that is known of one node.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
-    static final class Show extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class ShowCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Override
         public Integer call() throws IOException {
-            JsonNode found = call("GET", node, "?all=true", null);
-            printer.print(found, () -> Yaml.of(found));
+            JsonNode row = call("GET", node, "?all=true", null);
+            printer.print(row, () -> YamlCodec.format(row));
             return 0;
         }
     }
@@ -121,8 +124,11 @@ final class NodeCommand {
             description = "Let a node in that waits for approval.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node approve web-1")
-    static final class Approve extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class ApproveCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -141,8 +147,11 @@ final class NodeCommand {
                 "  fabric node quarantine web-1 --reason \"laptop lost\"",
                 "  fabric node quarantine web-1 --reason \"odd traffic\" --for 2h",
             })
-    static final class Quarantine extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class QuarantineCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Why, for the others.")
@@ -151,17 +160,17 @@ final class NodeCommand {
         @Option(
                 names = "--for",
                 paramLabel = "TIME",
-                converter = HumanTime.Parser.class,
+                converter = TimeFormat.DurationConverter.class,
                 description = "It ends by itself after 90s, 15m, 2h, 7d; only by 'fabric node release' if left out.")
-        private @Nullable Duration period;
+        private @Nullable Duration duration;
 
         @Override
         public Integer call() throws IOException {
             ApiRequests.QuarantineRequest body =
-                    new ApiRequests.QuarantineRequest(reason, period == null ? null : period.toSeconds());
+                    new ApiRequests.QuarantineRequest(reason, duration == null ? null : duration.toSeconds());
             JsonNode row = call("POST", node, "/quarantine", body);
             String until =
-                    period == null ? "" : " until " + row.path("statusUntil").asString();
+                    duration == null ? "" : " until " + row.path("statusUntil").asString();
             printer.print(row, () -> "Node " + name(row) + " is quarantined" + until + ": " + reason + "\n");
             return 0;
         }
@@ -172,8 +181,11 @@ final class NodeCommand {
             description = "End a node's quarantine.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node release web-1")
-    static final class Release extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class ReleaseCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -189,8 +201,11 @@ final class NodeCommand {
             description = "Give a node new WireGuard keys, without a lost packet.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rotate web-1")
-    static final class Rotate extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class RotateCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Override
@@ -210,10 +225,10 @@ final class NodeCommand {
                     + " more. They keep their names and addresses.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node renew web-1", "  fabric node renew --all    after a season without managers"})
-    static final class Renew extends About {
+    static final class RenewCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
-                completionCandidates = NodeNames.class,
+                completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
                 description = "Ids or names.")
         private List<String> nodes = List.of();
@@ -227,14 +242,14 @@ final class NodeCommand {
                 throw new IllegalArgumentException("name the nodes, or give --all");
             }
             ArrayNode renewed = JsonNodeFactory.instance.arrayNode();
-            for (String node : all ? offline() : nodes) {
+            for (String node : all ? offlinePeerIds() : nodes) {
                 renewed.add(call("POST", node, "/renew", null));
             }
-            printer.print(renewed, () -> text(renewed));
+            printer.print(renewed, () -> format(renewed));
             return 0;
         }
 
-        private List<String> offline() throws IOException {
+        private List<String> offlinePeerIds() throws IOException {
             return list().valueStream()
                     .filter(node -> node.path("role").asString().equals("peer")
                             && node.path("status").asString().equals("offline"))
@@ -242,7 +257,7 @@ final class NodeCommand {
                     .toList();
         }
 
-        private static String text(JsonNode renewed) {
+        private static String format(JsonNode renewed) {
             return renewed.isEmpty()
                     ? "No peer is offline.\n"
                     : renewed.valueStream()
@@ -256,7 +271,7 @@ final class NodeCommand {
             description = "Give a node another name. Its addresses stay, also those that are reserved for it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rename web-1 web-old")
-    static final class Rename extends About {
+    static final class RenameCommand extends NodeSubcommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Its id or name.")
         private String node = "";
 
@@ -265,27 +280,27 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeName wanted = new NodeName(name);
-            JsonNode row = call("PUT", node, "/name", new ApiRequests.RenameNodeRequest(wanted));
-            printer.print(row, () -> "Node " + node + " is named " + wanted + " now.\n");
+            NodeName newName = new NodeName(name);
+            JsonNode row = call("PUT", node, "/name", new ApiRequests.RenameNodeRequest(newName));
+            printer.print(row, () -> "Node " + node + " is named " + newName + " now.\n");
             return 0;
         }
     }
 
-    /** Marks the tags to remove, which begin with a dash, since picocli would take them for options. */
-    static final class Removals implements IParameterPreprocessor {
-        /** The character that replaces the dash; no tag contains it. */
-        static final String SIGN = " ";
+    /** Rewrites {@code -TAG} arguments, which picocli would otherwise parse as options. */
+    static final class TagRemovalPreprocessor implements IParameterPreprocessor {
+        /** Replaces the leading dash. Tags cannot contain this character. */
+        static final String MARKER = " ";
 
         private static final Pattern REMOVAL = Pattern.compile("-[^-].*");
         private static final Set<String> OPTIONS = Set.of("-o", "-h", "-V");
 
         @Override
-        @SuppressWarnings("JdkObsolete") // as picocli has it
+        @SuppressWarnings("JdkObsolete") // picocli's API uses Stack
         public boolean preprocess(
                 Stack<String> arguments, CommandSpec command, ArgSpec argument, Map<String, Object> info) {
-            arguments.replaceAll(each ->
-                    REMOVAL.matcher(each).matches() && !OPTIONS.contains(each) ? SIGN + each.substring(1) : each);
+            arguments.replaceAll(
+                    arg -> REMOVAL.matcher(arg).matches() && !OPTIONS.contains(arg) ? MARKER + arg.substring(1) : arg);
             return false;
         }
     }
@@ -293,10 +308,10 @@ final class NodeCommand {
     @Command(
             name = "tag",
             description = "Show a node's tags, or change them. Access policies go by them.",
-            preprocessor = Removals.class,
+            preprocessor = TagRemovalPreprocessor.class,
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
-    static final class Tag extends About {
+    static final class TagCommand extends NodeSubcommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Its id or name.")
         private String node = "";
 
@@ -310,18 +325,20 @@ final class NodeCommand {
                 SortedSet<String> tags = new TreeSet<>();
                 row.path("tags").forEach(tag -> tags.add(tag.asString()));
                 for (String change : changes) {
-                    String tag = change.replaceFirst("^[+" + Removals.SIGN + "]", "");
+                    String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
                     if (change.startsWith("+") && !tag.isEmpty()) {
                         tags.add(tag);
-                    } else if (!change.startsWith(Removals.SIGN) || !tags.remove(tag)) {
+                    } else if (!change.startsWith(TagRemovalPreprocessor.MARKER) || !tags.remove(tag)) {
                         throw new IllegalArgumentException("'" + tag + "': write +TAG to give node " + node
                                 + " a tag, and -TAG to take away one that it has");
                     }
                 }
                 row = call("PUT", node, "/tags", new ApiRequests.SetTagsRequest(tags));
             }
-            JsonNode now = row;
-            printer.print(now, () -> "Node " + name(now) + " has the tags " + Cells.joined(now.path("tags")) + ".\n");
+            JsonNode result = row;
+            printer.print(
+                    result,
+                    () -> "Node " + name(result) + " has the tags " + TableCells.join(result.path("tags")) + ".\n");
             return 0;
         }
     }
@@ -332,8 +349,11 @@ final class NodeCommand {
                     + " they are told not to.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
-    static final class Hub extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class HubCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--off", description = "It shall forward nothing.")
@@ -357,8 +377,11 @@ final class NodeCommand {
                 "  fabric node routes gw-1 --approve 192.168.7.0/24",
                 "  fabric node routes gw-1 --approve none",
             })
-    static final class Routes extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class RoutesCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Option(
@@ -381,35 +404,35 @@ final class NodeCommand {
                             "PUT",
                             node,
                             "/routes?same-site=" + sameSite,
-                            new ApiRequests.SetRoutesRequest(networks(approved).stream()
+                            new ApiRequests.SetRoutesRequest(noneToEmpty(approved).stream()
                                     .map(Prefix::parse)
                                     .toList()));
-            printer.print(row, () -> routes(row));
+            printer.print(row, () -> formatRoutes(row));
             return 0;
         }
 
-        private static String routes(JsonNode row) {
-            Set<String> used = new HashSet<>();
-            row.path("routes").valueStream().forEach(network -> used.add(network.asString()));
+        private static String formatRoutes(JsonNode row) {
+            Set<String> approvedRoutes = new HashSet<>();
+            row.path("routes").valueStream().forEach(subnet -> approvedRoutes.add(subnet.asString()));
             Set<String> standby = row.path("standbyRoutes")
                     .valueStream()
                     .map(JsonNode::asString)
                     .collect(Collectors.toSet());
             TextTable table = new TextTable("NETWORK", "APPROVED");
-            for (JsonNode network : row.path("offeredRoutes")) {
+            for (JsonNode subnet : row.path("offeredRoutes")) {
                 table.row(
-                        network.asString(),
-                        standby.contains(network.asString())
+                        subnet.asString(),
+                        standby.contains(subnet.asString())
                                 ? "yes, stands by"
-                                : used.contains(network.asString()) ? "yes" : "no");
+                                : approvedRoutes.contains(subnet.asString()) ? "yes" : "no");
             }
             return table.toString();
         }
     }
 
-    /** @param named networks, or {@code none} alone */
-    static List<String> networks(List<String> named) {
-        return named.equals(List.of("none")) ? List.of() : named;
+    /** Returns an empty list if the only value is {@code none}, and otherwise the values. */
+    static List<String> noneToEmpty(List<String> values) {
+        return values.equals(List.of("none")) ? List.of() : values;
     }
 
     @Command(
@@ -422,8 +445,11 @@ final class NodeCommand {
                 "  fabric node remove web-1 --reason \"disk died\" --yes",
                 "  fabric node remove web-1 --keep-token"
             })
-    static final class Remove extends About {
-        @Parameters(paramLabel = "NODE", completionCandidates = NodeNames.class, description = "Its id or name.")
+    static final class RemoveCommand extends NodeSubcommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Its id or name.")
         private String node = "";
 
         @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the others.")
@@ -435,15 +461,15 @@ final class NodeCommand {
         private boolean keepToken;
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
             confirmation.require("Remove node " + node + " for good?");
             String query = "?keep-token=" + keepToken + (reason == null ? "" : "&reason=" + encode(reason));
-            JsonNode nothing = call("DELETE", node, query, null);
+            JsonNode response = call("DELETE", node, query, null);
             printer.print(
-                    nothing,
+                    response,
                     () -> "Node " + node + " is removed"
                             + (keepToken ? ".\n" : ", and the token that it joined with admits nobody any more.\n"));
             return 0;
@@ -454,8 +480,7 @@ final class NodeCommand {
         return row.path("name").asString();
     }
 
-    /** The additional columns of a wide table. */
-    private static final List<String> MORE = List.of(
+    private static final List<String> WIDE_COLUMNS = List.of(
             "SINCE", "CAUSE", "VERSION", "BACKEND", "PEERS", "FROM", "APPLIED", "TAGS", "JOINED", "RECEIVED/SENT");
 
     static String table(JsonNode nodes, boolean wide) {
@@ -463,50 +488,50 @@ final class NodeCommand {
         List<String> header =
                 new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "ADDRESSES", "LAST SEEN", "ROTATION"));
         if (wide) {
-            header.addAll(MORE);
+            header.addAll(WIDE_COLUMNS);
         }
         TextTable table = TextTable.of(header);
-        for (JsonNode node : Cells.byName(nodes)) {
+        for (JsonNode node : TableCells.sortedByName(nodes)) {
             List<Object> row = new ArrayList<>(List.of(
                     node.path("id").asString(),
                     name(node),
-                    Cells.role(node),
-                    status(node.path("status").asString()),
-                    Cells.joined(node.path("addresses")),
-                    HumanTime.relative(node.path("lastSeen").asString(""), now),
-                    Cells.text(node, "rotation")));
+                    TableCells.role(node),
+                    colorStatus(node.path("status").asString()),
+                    TableCells.join(node.path("addresses")),
+                    TimeFormat.formatRelative(node.path("lastSeen").asString(""), now),
+                    TableCells.text(node, "rotation")));
             if (wide) {
                 row.addAll(List.of(
-                        HumanTime.relative(node.path("statusSince").asString(""), now),
-                        Cells.text(node, "cause"),
-                        Cells.text(node, "version"),
-                        Cells.text(node, "backend"),
-                        Cells.text(node, "peers"),
-                        Cells.text(node, "from"),
-                        Cells.text(node, "applied"),
-                        Cells.joined(node.path("tags")),
-                        HumanTime.relative(node.path("joined").asString(""), now),
-                        transfer(node)));
+                        TimeFormat.formatRelative(node.path("statusSince").asString(""), now),
+                        TableCells.text(node, "cause"),
+                        TableCells.text(node, "version"),
+                        TableCells.text(node, "backend"),
+                        TableCells.text(node, "peers"),
+                        TableCells.text(node, "from"),
+                        TableCells.text(node, "applied"),
+                        TableCells.join(node.path("tags")),
+                        TimeFormat.formatRelative(node.path("joined").asString(""), now),
+                        formatTraffic(node)));
             }
             table.row(row);
         }
         return table.toString();
     }
 
-    /** Colours a status that needs attention, or that shows that none is needed. */
-    static String transfer(JsonNode node) {
+    /** Formats a node's traffic counters as received/sent, or as a dash if there are none. */
+    static String formatTraffic(JsonNode node) {
         JsonNode counts = node.path(node.has("device") ? "device" : "traffic");
         return counts.isObject()
-                ? Cells.bytes(counts.path("receivedBytes").asLong()) + "/"
-                        + Cells.bytes(counts.path("sentBytes").asLong())
+                ? TableCells.bytes(counts.path("receivedBytes").asLong()) + "/"
+                        + TableCells.bytes(counts.path("sentBytes").asLong())
                 : "-";
     }
 
-    static Object status(String status) {
+    static Object colorStatus(String status) {
         return switch (status) {
-            case "online" -> Colour.GREEN.of(status);
-            case "suspect", "pending" -> Colour.YELLOW.of(status);
-            case "offline", "quarantined" -> Colour.RED.of(status);
+            case "online" -> AnsiColor.GREEN.of(status);
+            case "suspect", "pending" -> AnsiColor.YELLOW.of(status);
+            case "offline", "quarantined" -> AnsiColor.RED.of(status);
             default -> status;
         };
     }

@@ -23,22 +23,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code fabric operator}: the operators of the fabric. */
+/** Implements {@code fabric operator}, which manages API credentials. */
 @Command(
         name = "operator",
         description = "Make, list and revoke credentials of operators; sign in.",
         footerHeading = "%nExamples:%n",
         footer = "  fabric operator create alice --role operator --out alice.json")
 @Subcommands({
-    OperatorCommand.Create.class,
-    OperatorCommand.ListOperators.class,
-    OperatorCommand.Revoke.class,
+    OperatorCommand.CreateCommand.class,
+    OperatorCommand.ListCommand.class,
+    OperatorCommand.RevokeCommand.class,
     LoginCommand.class
 })
 final class OperatorCommand {
 
-    /** Takes {@code viewer}, {@code operator} or {@code admin}. */
-    static final class AccessParser implements ITypeConverter<AccessLevel> {
+    static final class RoleConverter implements ITypeConverter<AccessLevel> {
         @Override
         public AccessLevel convert(String text) {
             try {
@@ -57,7 +56,7 @@ final class OperatorCommand {
                 "  fabric operator create alice --role operator --out alice.json",
                 "  fabric operator create dashboard --role viewer",
             })
-    static final class Create extends Inquiry {
+    static final class CreateCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "Who it is for.")
         private String name = "";
 
@@ -65,7 +64,7 @@ final class OperatorCommand {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                converter = AccessParser.class,
+                converter = RoleConverter.class,
                 description = "viewer, operator or admin.")
         private AccessLevel access = AccessLevel.VIEWER;
 
@@ -73,60 +72,62 @@ final class OperatorCommand {
                 names = "--out",
                 paramLabel = "FILE",
                 description = "Where the operator's file goes, for its owner alone; printed if left out.")
-        private @Nullable Path out;
+        private @Nullable Path outputFile;
 
         @Override
         public Integer call() throws IOException {
-            if (out != null && Files.exists(out)) {
-                throw new IOException(out + " exists already; name another file");
+            if (outputFile != null && Files.exists(outputFile)) {
+                throw new IOException(outputFile + " exists already; name another file");
             }
-            Made made = create(managers, name, access, out);
-            CreateOperatorResponse created = made.operator();
-            ObjectNode shown = JsonNodeFactory.instance.objectNode();
-            shown.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
-            String what = "Operator " + created.name() + " (" + created.id() + ") has access " + created.access();
-            if (out == null) {
-                JsonNode contents = Json.mapper().valueToTree(made.file());
-                shown.set("file", contents);
+            CreationResult result = create(client, name, access, outputFile);
+            CreateOperatorResponse created = result.operator();
+            ObjectNode output = JsonNodeFactory.instance.objectNode();
+            output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
+            String summary = "Operator " + created.name() + " (" + created.id() + ") has access " + created.access();
+            if (outputFile == null) {
+                JsonNode contents = Json.mapper().valueToTree(result.file());
+                output.set("file", contents);
                 printer.print(
-                        shown,
-                        () -> what + ".\nThis is the file for 'fabric context add'; it cannot be shown again:\n\n"
+                        output,
+                        () -> summary + ".\nThis is the file for 'fabric context add'; it cannot be shown again:\n\n"
                                 + Json.mapper().writeValueAsString(contents) + "\n");
             } else {
-                shown.put("out", out.toString());
+                output.put("out", outputFile.toString());
                 printer.print(
-                        shown,
-                        () -> what + ".\nWho has " + out + " has that access, with: fabric context add NAME --file "
-                                + out + "\n");
+                        output,
+                        () -> summary + ".\nWho has " + outputFile
+                                + " has that access, with: fabric context add NAME --file " + outputFile + "\n");
             }
             return 0;
         }
     }
 
-    record Made(CreateOperatorResponse operator, OperatorFile file) {}
+    record CreationResult(CreateOperatorResponse operator, OperatorFile file) {}
 
     /**
-     * Makes an operator. If his file cannot be written he is revoked, so that no credential stays valid that nobody has.
+     * Creates an operator, and revokes it if its credential file cannot be written, so that no orphaned credential
+     * stays valid.
      *
-     * @param out null to write no file
+     * @param outputFile the file to write; null for none
      */
-    static Made create(ClientOptions managers, String name, AccessLevel access, @Nullable Path out) throws IOException {
+    static CreationResult create(ClientOptions client, String name, AccessLevel access, @Nullable Path outputFile)
+            throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         ApiRequests.CreateOperatorRequest body =
                 new ApiRequests.CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
         CreateOperatorResponse created =
-                Json.mapper().treeToValue(managers.call("POST", "/v1/operators", body), CreateOperatorResponse.class);
+                Json.mapper().treeToValue(client.call("POST", "/v1/operators", body), CreateOperatorResponse.class);
         OperatorFile file =
                 new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
         try {
-            if (out != null) {
-                AtomicFiles.write(out, Json.mapper().writeValueAsBytes(file));
+            if (outputFile != null) {
+                AtomicFiles.write(outputFile, Json.mapper().writeValueAsBytes(file));
             }
         } catch (IOException e) {
-            var unused = managers.call("DELETE", "/v1/operators/" + created.id(), null);
+            var unused = client.call("DELETE", "/v1/operators/" + created.id(), null);
             throw e;
         }
-        return new Made(created, file);
+        return new CreationResult(created, file);
     }
 
     @Command(
@@ -135,10 +136,10 @@ final class OperatorCommand {
             description = "List the operators.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric operator list")
-    static final class ListOperators extends Inquiry {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode operators = managers.list("/v1/operators");
+            JsonNode operators = client.list("/v1/operators");
             printer.print(operators, () -> {
                 TextTable table = new TextTable("ID", "NAME", "ROLE");
                 for (JsonNode operator : operators) {
@@ -158,18 +159,18 @@ final class OperatorCommand {
             description = "Make an operator's credential good for nothing, on every manager at once.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric operator revoke alice")
-    static final class Revoke extends Inquiry {
+    static final class RevokeCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "The operator's name or id.")
         private String name = "";
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
             confirmation.require("Revoke the credential of " + name + " for good?");
-            JsonNode revoked = managers.call("DELETE", "/v1/operators/" + encode(name), null);
-            printer.print(revoked, () -> "Operator " + name + " is revoked.\n");
+            JsonNode response = client.call("DELETE", "/v1/operators/" + encode(name), null);
+            printer.print(response, () -> "Operator " + name + " is revoked.\n");
             return 0;
         }
     }

@@ -16,35 +16,32 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * Gets the passphrase of the sealing key from a file, the environment or a person at a terminal; never from an
- * argument.
- */
+/** Reads the sealing key's passphrase from a file, the environment or a terminal prompt, but never from an argument. */
 final class PassphraseOptions implements PassphraseProvider {
-    private static final String VARIABLE = "FABRIC_PASSPHRASE";
+    private static final String ENV_VARIABLE = "FABRIC_PASSPHRASE";
 
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "The passphrase that locks the sealing key is in its first line (env " + VARIABLE
+            description = "The passphrase that locks the sealing key is in its first line (env " + ENV_VARIABLE
                     + " has the passphrase itself, else a terminal is asked when the key is locked).")
     private @Nullable Path file;
 
     @Override
-    public byte @Nullable [] read(boolean needed) throws IOException {
+    public byte @Nullable [] read(boolean required) throws IOException {
         if (file != null) {
             return readFile(file);
         }
-        String text = System.getenv(VARIABLE);
+        String text = System.getenv(ENV_VARIABLE);
         if (text != null && !text.isEmpty()) {
             return text.getBytes(StandardCharsets.UTF_8);
         }
-        return needed ? ask() : null;
+        return required ? prompt() : null;
     }
 
-    /** Returns the first line of a file; the caller wipes the array. */
+    /** Returns the first line of a file. The caller must zero the array after use. */
     static byte[] readFile(Path file) throws IOException {
-        // There is room for the line's end, and for one byte more, which shows that the line is too long.
+        // Leave room for the line terminator, plus one byte to detect an overlong line.
         byte[] buffer = new byte[PassphraseCipher.MAX_PASSPHRASE_BYTES + 3];
         try (InputStream in = Files.newInputStream(file)) {
             int length = in.readNBytes(buffer, 0, buffer.length);
@@ -66,28 +63,25 @@ final class PassphraseOptions implements PassphraseProvider {
         }
     }
 
-    @SuppressWarnings({"SystemConsoleNull", "ByteBufferBackingArray"}) // isTerminal; a fresh buffer, which is wiped
-    private static byte @Nullable [] ask() {
+    @SuppressWarnings({"SystemConsoleNull", "ByteBufferBackingArray"}) // see isTerminal; the buffer is new
+    private static byte @Nullable [] prompt() {
         Console console = System.console();
         if (console == null || !isTerminal(console)) {
             return null;
         }
-        char[] typed = console.readPassword("Passphrase of the sealing key: ");
-        if (typed == null || typed.length == 0) {
+        char[] chars = console.readPassword("Passphrase of the sealing key: ");
+        if (chars == null || chars.length == 0) {
             return null;
         }
-        ByteBuffer utf8 = StandardCharsets.UTF_8.encode(CharBuffer.wrap(typed));
+        ByteBuffer utf8 = StandardCharsets.UTF_8.encode(CharBuffer.wrap(chars));
         byte[] bytes = new byte[utf8.remaining()];
         utf8.get(bytes);
-        Arrays.fill(typed, '\0');
+        Arrays.fill(chars, '\0');
         Arrays.fill(utf8.array(), (byte) 0);
         return bytes;
     }
 
-    /**
-     * Returns whether the console is a terminal. Since Java 22 there is a console without a terminal too, which says
-     * so.
-     */
+    /** Returns whether the console is a terminal. Since Java 22, a console can exist without one. */
     private static boolean isTerminal(Console console) {
         try {
             return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric peer}: the agent on this machine. */
+/** Implements {@code fabric peer}, which runs and configures the agent on this host. */
 @Command(
         name = "peer",
         description = "Run this machine as a peer.",
@@ -42,19 +42,19 @@ import picocli.CommandLine.Spec;
             "  fabric peer status",
         })
 @Subcommands({
-    AgentCommand.JoinMesh.class,
-    AgentCommand.Run.class,
-    PeerCommand.Status.class,
-    PeerCommand.Rotate.class,
-    PeerCommand.Offer.class,
-    PeerCommand.Exit.class,
-    PeerCommand.Names.class,
-    PeerCommand.LeaveMesh.class
+    AgentCommand.JoinCommand.class,
+    AgentCommand.RunCommand.class,
+    PeerCommand.StatusCommand.class,
+    PeerCommand.RotateCommand.class,
+    PeerCommand.AdvertiseCommand.class,
+    PeerCommand.ExitNodeCommand.class,
+    PeerCommand.HostsFileCommand.class,
+    PeerCommand.LeaveCommand.class
 })
 final class PeerCommand {
 
-    /** The options of all subcommands: the folder with the node's files, and the terminal to print to. */
-    static final class Place {
+    /** Options and output streams shared by the commands that act on the local node's data directory. */
+    static final class LocalNodeOptions {
         @Spec(Spec.Target.MIXEE)
         private @Nullable CommandSpec spec;
 
@@ -62,31 +62,31 @@ final class PeerCommand {
                 names = "--data",
                 paramLabel = "DIR",
                 description = "The node's folder (env FABRIC_DATA, else /var/lib/fabric).")
-        private @Nullable Path data;
+        private @Nullable Path dataDir;
 
         NodeStore store() {
-            return new NodeStore(ClientOptions.dataFolder(data));
+            return new NodeStore(ClientOptions.resolveDataDir(dataDir));
         }
 
-        void read(PlainLine line) {
-            data = line.take("--data").map(Path::of).orElse(null);
+        void readOptions(FastArgParser parser) {
+            dataDir = parser.consume("--data").map(Path::of).orElse(null);
         }
 
         PrintWriter out() {
             return spec == null
-                    ? FabricCommand.writer(System.out)
+                    ? FabricCommand.utf8Writer(System.out)
                     : spec.commandLine().getOut();
         }
 
         PrintWriter err() {
             return spec == null
-                    ? FabricCommand.writer(System.err)
+                    ? FabricCommand.utf8Writer(System.err)
                     : spec.commandLine().getErr();
         }
 
-        /** Prints what a long command waits for. */
-        void progress(String line) {
-            Logs.say(err(), Level.INFO, "", line, null);
+        /** Prints a progress message to standard error. */
+        void progress(String message) {
+            ConsoleLogging.printMessage(err(), Level.INFO, "", message, null);
         }
     }
 
@@ -95,38 +95,38 @@ final class PeerCommand {
             description = "This node and its pairs, as they are on this machine; asks no manager.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer status -o json")
-    static final class Status implements Callable<Integer> {
+    static final class StatusCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Mixin
-        private Printer printer = new Printer();
+        private OutputPrinter printer = new OutputPrinter();
 
-        private @Nullable NodeStore running;
+        private @Nullable NodeStore runningNode;
 
         /**
-         * Shows the node of this process, whatever the options name.
+         * Makes this command report on the node that runs in this process, regardless of its options.
          *
-         * @return false for other output than a table, whose library an agent would keep in memory for good
+         * @return false unless the output is a table, because an agent would retain the serialization library in memory
          */
-        boolean of(NodeStore store) {
-            running = store;
+        boolean bindTo(NodeStore store) {
+            runningNode = store;
             return printer.isTable();
         }
 
         @Override
         public Integer call() throws IOException {
-            LocalStatus status =
-                    LocalStatus.read(running == null ? place.store() : running).withRoundTrips();
-            printer.printValue(status, () -> text(status, Instant.now(), printer.isWide()));
+            LocalStatus status = LocalStatus.read(runningNode == null ? nodeOptions.store() : runningNode)
+                    .withRoundTrips();
+            printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
         }
 
-        static String text(LocalStatus status, Instant now) {
-            return text(status, now, false);
+        static String format(LocalStatus status, Instant now) {
+            return format(status, now, false);
         }
 
-        private static String text(LocalStatus status, Instant now, boolean wide) {
+        private static String format(LocalStatus status, Instant now, boolean wide) {
             StringBuilder out = new StringBuilder();
             out.append("Node ")
                     .append(status.name())
@@ -155,8 +155,8 @@ final class PeerCommand {
                         peer.addresses().isEmpty() ? "-" : peer.addresses().get(0),
                         peer.via() == null ? "direct" : "via " + peer.via(),
                         peer.endpoint() == null ? "-" : peer.endpoint(),
-                        peer.lastHandshake() == null ? "-" : age(Duration.between(peer.lastHandshake(), now)),
-                        Cells.bytes(peer.receivedBytes()) + "/" + Cells.bytes(peer.sentBytes()),
+                        peer.lastHandshake() == null ? "-" : formatAge(Duration.between(peer.lastHandshake(), now)),
+                        TableCells.bytes(peer.receivedBytes()) + "/" + TableCells.bytes(peer.sentBytes()),
                         peer.roundTripMillis() == null
                                 ? "-"
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
@@ -188,9 +188,9 @@ final class PeerCommand {
             return out.toString();
         }
 
-        /** Returns the age of the last handshake as text. */
-        private static String age(Duration since) {
-            long seconds = Math.max(0, since.toSeconds());
+        /** Formats the age of the last handshake. */
+        private static String formatAge(Duration elapsed) {
+            long seconds = Math.max(0, elapsed.toSeconds());
             return seconds < 1000 ? seconds + "s" : seconds < 60_000 ? seconds / 60 + "m" : seconds / 3600 + "h";
         }
     }
@@ -200,17 +200,17 @@ final class PeerCommand {
             description = "Give this node new WireGuard keys, without losing a packet.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer rotate")
-    static final class Rotate implements Callable<Integer> {
+    static final class RotateCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = place.store();
+            NodeStore store = nodeOptions.store();
             NodeStore.Identity identity = store.identity();
             NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
-            place.out().println("The rotation of " + identity.name() + "'s keys has begun.");
-            place.out().flush();
+            nodeOptions.out().println("The rotation of " + identity.name() + "'s keys has begun.");
+            nodeOptions.out().flush();
             return 0;
         }
     }
@@ -228,76 +228,79 @@ final class PeerCommand {
                 "  fabric peer offer 10.1.0.0/16 --withdraw   and nothing of before",
                 "  fabric peer offer none",
             })
-    static final class Offer implements Callable<Integer> {
+    static final class AdvertiseCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(
                 paramLabel = "NETWORK",
                 split = ",",
                 description =
                         "These, and no others, from now on; 'hub' for what goes between other nodes, 'none' for none.")
-        private List<String> networks = List.of();
+        private List<String> routes = List.of();
 
         @Option(names = "--withdraw", description = "Also take back what is approved and not named here.")
         private boolean withdraw;
 
         @Override
         public Integer call() throws IOException {
-            // A manager offers networks as any node does, for instance to be the exit of its devices.
-            NodeStore ofManager = ManagerClients.nodeStore(place.store().directory());
-            NodeStore store = ofManager.hasJoined() ? ofManager : place.store();
+            // A manager can advertise routes like any node, for example as the exit node for its devices.
+            NodeStore managerStore =
+                    ManagerClients.nodeStore(nodeOptions.store().directory());
+            NodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
             NodeStore.Identity identity = store.identity();
-            boolean hub = networks.contains("hub");
-            List<String> behind = NodeCommand.networks(networks).stream()
-                    .filter(network -> !network.equals("hub"))
+            boolean hub = routes.contains("hub");
+            List<String> subnets = NodeCommand.noneToEmpty(routes).stream()
+                    .filter(route -> !route.equals("hub"))
                     .toList();
-            List<String> offered = new ArrayList<>(behind);
+            List<String> advertised = new ArrayList<>(subnets);
             if (hub) {
-                LocalStatus.netmap(store, identity).pools().forEach(pool -> offered.add(pool.toString()));
+                LocalStatus.netmap(store, identity).pools().forEach(pool -> advertised.add(pool.toString()));
             }
-            if (!withdraw && !offered.isEmpty()) {
-                requireAllApproved(store, identity, offered);
+            if (!withdraw && !advertised.isEmpty()) {
+                requireApprovedRoutesRetained(store, identity, advertised);
             }
             ApiRequests.SetRoutesRequest body = new ApiRequests.SetRoutesRequest(
-                    offered.stream().map(Prefix::parse).toList());
+                    advertised.stream().map(Prefix::parse).toList());
             NodeClientFactory.of(store)
                     .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
             store.hostSettings().saveAdvertisedRoutes(body.networks());
-            if (offered.isEmpty()) {
-                place.out().println(identity.name() + " offers no network.");
+            if (advertised.isEmpty()) {
+                nodeOptions.out().println(identity.name() + " offers no network.");
             }
-            if (!behind.isEmpty()) {
-                place.out()
-                        .println(identity.name() + " offers " + String.join(", ", behind)
+            if (!subnets.isEmpty()) {
+                nodeOptions
+                        .out()
+                        .println(identity.name() + " offers " + String.join(", ", subnets)
                                 + "; an operator approves it: fabric node routes " + identity.name() + " --approve "
-                                + String.join(",", behind));
+                                + String.join(",", subnets));
             }
             if (hub) {
-                place.out()
+                nodeOptions
+                        .out()
                         .println(identity.name() + " offers to forward for others; an operator makes it a hub:"
                                 + " fabric node hub " + identity.name());
             }
-            place.out().flush();
+            nodeOptions.out().flush();
             return 0;
         }
 
         /**
-         * Requires that every approved network is still offered. Others send to it through this machine, and would do
-         * so in the clear as soon as it is withdrawn.
+         * Requires that every approved route is still advertised. Other nodes route that traffic through this host, and
+         * would send it unencrypted once the route is withdrawn.
          */
-        private static void requireAllApproved(NodeStore store, NodeStore.Identity identity, List<String> offered)
-                throws IOException {
-            List<String> lost = LocalStatus.netmap(store, identity)
+        private static void requireApprovedRoutesRetained(
+                NodeStore store, NodeStore.Identity identity, List<String> advertised) throws IOException {
+            List<String> withdrawn = LocalStatus.netmap(store, identity)
                     .member(identity.node())
                     .flatMap(self -> Optional.ofNullable(self.routes()))
                     .orElse(List.of())
                     .stream()
                     .map(Prefix::toString)
-                    .filter(approved -> !offered.contains(approved))
+                    .filter(approved -> !advertised.contains(approved))
                     .toList();
-            if (!lost.isEmpty()) {
-                throw new IOException("others reach " + String.join(", ", lost)
+            if (!withdrawn.isEmpty()) {
+                throw new IOException("others reach " + String.join(", ", withdrawn)
                         + " through this machine: name it too, or add --withdraw to end that");
             }
         }
@@ -310,9 +313,9 @@ final class PeerCommand {
                             + " nothing leaves for the internet by another way.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric peer exit gw-1", "  fabric peer exit off"})
-    static final class Exit implements Callable<Integer> {
+    static final class ExitNodeCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(
                 paramLabel = "NODE",
@@ -321,17 +324,18 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = place.store();
+            NodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
-                place.out().println("This machine uses its own way to the internet.");
+                nodeOptions.out().println("This machine uses its own way to the internet.");
             } else {
-                place.out()
+                nodeOptions
+                        .out()
                         .println("This machine reaches the internet through "
                                 + ExitNodeSelector.select(store, node).name()
                                 + ", or not at all; 'fabric peer exit off' ends that.");
             }
-            place.out().flush();
+            nodeOptions.out().flush();
             return 0;
         }
     }
@@ -341,23 +345,24 @@ final class PeerCommand {
             description = "Say whether the names of all nodes stand in this machine's /etc/hosts.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer names off")
-    static final class Names implements Callable<Integer> {
+    static final class HostsFileCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(paramLabel = "on|off", description = "On, unless somebody has said 'off' here.")
-        private String wanted = "";
+        private String setting = "";
 
         @Override
         public Integer call() throws IOException {
-            if (!wanted.equals("on") && !wanted.equals("off")) {
+            if (!setting.equals("on") && !setting.equals("off")) {
                 throw new IllegalArgumentException("it is on or off");
             }
-            place.store().hostSettings().saveDnsEnabled(wanted.equals("on"));
-            place.out()
-                    .println("The agent " + (wanted.equals("on") ? "keeps" : "takes") + " the names of nodes "
-                            + (wanted.equals("on") ? "in" : "out of") + " /etc/hosts.");
-            place.out().flush();
+            nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
+            nodeOptions
+                    .out()
+                    .println("The agent " + (setting.equals("on") ? "keeps" : "takes") + " the names of nodes "
+                            + (setting.equals("on") ? "in" : "out of") + " /etc/hosts.");
+            nodeOptions.out().flush();
             return 0;
         }
     }
@@ -367,12 +372,12 @@ final class PeerCommand {
             description = "Leave the fabric for good: the tunnel goes down and the node's folder is erased.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric peer leave", "  fabric peer leave --force    when the managers are gone"})
-    static final class LeaveMesh implements Callable<Integer> {
+    static final class LeaveCommand implements Callable<Integer> {
         @Mixin
-        private Place place = new Place();
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Option(
                 names = "--force",
@@ -382,18 +387,19 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            NodeStore store = place.store();
-            NodeName left = store.identity().name();
+            NodeStore store = nodeOptions.store();
+            NodeName nodeName = store.identity().name();
             confirmation.require("Leave the cluster and erase " + store.directory() + "?");
             if (force) {
-                leaveAlone(store);
+                forceLeave(store);
             } else {
                 leave(store);
             }
-            place.out()
-                    .println("Node " + left + " has left"
-                            + (force ? "; where its cluster lives on: fabric node remove " + left : "."));
-            place.out().flush();
+            nodeOptions
+                    .out()
+                    .println("Node " + nodeName + " has left"
+                            + (force ? "; where its cluster lives on: fabric node remove " + nodeName : "."));
+            nodeOptions.out().flush();
             return 0;
         }
 
@@ -409,8 +415,8 @@ final class PeerCommand {
             }
         }
 
-        private static void leaveAlone(NodeStore store) throws IOException {
-            if (CommandServer.listens(store.directory())) {
+        private static void forceLeave(NodeStore store) throws IOException {
+            if (CommandServer.isListening(store.directory())) {
                 throw new IOException(
                         "the agent runs, and would bring the tunnel up again; stop it first: systemctl stop fabric-agent");
             }

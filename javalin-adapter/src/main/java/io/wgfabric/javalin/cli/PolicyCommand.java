@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric policy}: the access policy. */
+/** Implements {@code fabric policy}, which manages the access policy (ACL). */
 @Command(
         name = "policy",
         description = "Say who may reach what. Without a policy every node reaches every other.",
@@ -21,12 +21,12 @@ import tools.jackson.databind.JsonNode;
             "  fabric policy explain web-1 db-1 tcp/5432",
         })
 @Subcommands({
-    PolicyCommand.Change.class,
-    PolicyCommand.Show.class,
-    PolicyCommand.Test.class,
-    PolicyCommand.Explain.class,
-    PolicyCommand.History.class,
-    PolicyCommand.Revert.class
+    PolicyCommand.SetCommand.class,
+    PolicyCommand.ShowCommand.class,
+    PolicyCommand.TestCommand.class,
+    PolicyCommand.ExplainCommand.class,
+    PolicyCommand.HistoryCommand.class,
+    PolicyCommand.RevertCommand.class
 })
 final class PolicyCommand {
     private static final String PATH = "/v1/policy";
@@ -34,15 +34,15 @@ final class PolicyCommand {
     /** The largest policy that the managers accept, in bytes. */
     private static final long MAX_BYTES = 64 << 10;
 
-    /** A command that asks the managers about policies. */
-    abstract static class About extends Inquiry {
+    /** Base class of the subcommands that call the policy API. */
+    abstract static class PolicySubcommand extends ApiCommand {
         JsonNode call(String method, String path, @Nullable Object body) throws IOException {
-            return managers.call(method, PATH + path, body);
+            return client.call(method, PATH + path, body);
         }
     }
 
     private static AccessPolicy read(Path file) throws IOException {
-        return Yaml.as(Yaml.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
+        return YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
     }
 
     @Command(
@@ -50,29 +50,29 @@ final class PolicyCommand {
             description = "Bring a policy into force, if it passes the tests in it. What no rule opens is closed.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy set policy.yaml")
-    static final class Change extends About {
+    static final class SetCommand extends PolicySubcommand {
         @Parameters(paramLabel = "FILE", description = "YAML or JSON; docs/POLICY.md has its form.")
         private Path file = Path.of("");
 
         @Override
         public Integer call() throws IOException {
             JsonNode effect = call("PUT", "", read(file));
-            printer.print(effect, () -> "The policy is in force: " + effect(effect));
+            printer.print(effect, () -> "The policy is in force: " + formatSummary(effect));
             return 0;
         }
     }
 
-    private static String effect(JsonNode effect) {
+    private static String formatSummary(JsonNode effect) {
         int tests = effect.path("tests").asInt();
-        return count(effect.path("rules").asInt(), "rule") + (tests == 0 ? "" : ", " + count(tests, "test") + " passed")
-                + ".\n" + change(effect);
+        return pluralize(effect.path("rules").asInt(), "rule")
+                + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed") + ".\n" + formatImpact(effect);
     }
 
-    private static String count(int number, String what) {
-        return number + " " + what + (number == 1 ? "" : "s");
+    private static String pluralize(int number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    private static String change(JsonNode effect) {
+    private static String formatImpact(JsonNode effect) {
         return effect.path("pairs").isMissingNode()
                 ? ""
                 : "It closes something between " + effect.path("closed") + " of " + effect.path("pairs")
@@ -84,7 +84,7 @@ final class PolicyCommand {
             description = "Try a policy: its tests, and what it would change. Nothing changes.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy test policy.yaml")
-    static final class Test extends About {
+    static final class TestCommand extends PolicySubcommand {
         @Parameters(paramLabel = "FILE", description = "YAML or JSON; docs/POLICY.md has its form.")
         private Path file = Path.of("");
 
@@ -95,7 +95,7 @@ final class PolicyCommand {
             printer.print(effect, () -> {
                 StringBuilder text = new StringBuilder();
                 failures.forEach(failure -> text.append(failure.asString()).append('\n'));
-                return text + (failures.isEmpty() ? "It can be set: " + effect(effect) : "");
+                return text + (failures.isEmpty() ? "It can be set: " + formatSummary(effect) : "");
             });
             return failures.isEmpty() ? 0 : 1;
         }
@@ -107,30 +107,30 @@ final class PolicyCommand {
                     "Show the policy that is in force, as 'fabric policy set' takes it, and who does not keep to it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy show > policy.yaml")
-    static final class Show extends About {
+    static final class ShowCommand extends PolicySubcommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode answer = call("GET", "", null);
-            printer.print(answer, () -> text(answer));
+            JsonNode response = call("GET", "", null);
+            printer.print(response, () -> format(response));
             return 0;
         }
 
-        private static String text(JsonNode answer) {
-            JsonNode policy = answer.path("policy");
+        private static String format(JsonNode response) {
+            JsonNode policy = response.path("policy");
             if (policy.isMissingNode()) {
                 return "# There is no policy: every node reaches every other.\n";
             }
             StringBuilder text = new StringBuilder(512);
-            text.append("# version ").append(answer.path("version"));
-            text.append(", set by ").append(answer.path("by").asString());
-            text.append(" at ").append(answer.path("since").asString()).append('\n');
-            answer.path("unfiltered")
+            text.append("# version ").append(response.path("version"));
+            text.append(", set by ").append(response.path("by").asString());
+            text.append(" at ").append(response.path("since").asString()).append('\n');
+            response.path("unfiltered")
                     .forEach(node -> text.append("# ")
                             .append(node.path("name").asString())
                             .append(" lets in everything: ")
                             .append(node.path("why").asString())
                             .append('\n'));
-            return text.append(Yaml.of(policy)).toString();
+            return text.append(YamlCodec.format(policy)).toString();
         }
     }
 
@@ -139,7 +139,7 @@ final class PolicyCommand {
             description = "Say whether one reaches a port of another, and by which rule.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
-    static final class Explain extends About {
+    static final class ExplainCommand extends PolicySubcommand {
         @Parameters(index = "0", paramLabel = "FROM", description = "A node's name, id or address.")
         private String from = "";
 
@@ -154,12 +154,12 @@ final class PolicyCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode answer =
+            JsonNode response =
                     call("GET", "/explain?from=" + encode(from) + "&to=" + encode(to) + "&port=" + encode(port), null);
             printer.print(
-                    answer,
-                    () -> (answer.path("open").asBoolean() ? "open: " : "closed: ")
-                            + answer.path("why").asString()
+                    response,
+                    () -> (response.path("open").asBoolean() ? "open: " : "closed: ")
+                            + response.path("why").asString()
                             + '\n');
             return 0;
         }
@@ -170,7 +170,7 @@ final class PolicyCommand {
             description = "List the newest policies, the one in force last.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy history")
-    static final class History extends About {
+    static final class HistoryCommand extends PolicySubcommand {
         @Override
         public Integer call() throws IOException {
             JsonNode versions = call("GET", "/versions", null).path("versions");
@@ -179,7 +179,7 @@ final class PolicyCommand {
                 TextTable table = new TextTable("VERSION", "SET", "BY", "RULES");
                 versions.forEach(version -> table.row(
                         version.path("version").asString(),
-                        HumanTime.relative(version.path("since").asString(), now),
+                        TimeFormat.formatRelative(version.path("since").asString(), now),
                         version.path("by").asString(),
                         version.path("rules").isMissingNode()
                                 ? "none: all is open"
@@ -195,7 +195,7 @@ final class PolicyCommand {
             description = "Bring an earlier policy back into force; it gets a new number.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric policy revert", "  fabric policy revert 0      no policy: all is open"})
-    static final class Revert extends About {
+    static final class RevertCommand extends PolicySubcommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",
@@ -208,21 +208,21 @@ final class PolicyCommand {
             int newest = versions.isEmpty()
                     ? 0
                     : versions.get(versions.size() - 1).path("version").asInt();
-            int wanted = version == null ? newest - 1 : version;
-            JsonNode found = versions.valueStream()
-                    .filter(each -> each.path("version").asInt() == wanted)
+            int target = version == null ? newest - 1 : version;
+            JsonNode match = versions.valueStream()
+                    .filter(entry -> entry.path("version").asInt() == target)
                     .findFirst()
                     .orElse(null);
-            if (wanted < 0 || (wanted > 0 && found == null)) {
-                throw new IllegalArgumentException("there is no version " + wanted + "; see 'fabric policy history'");
+            if (target < 0 || (target > 0 && match == null)) {
+                throw new IllegalArgumentException("there is no version " + target + "; see 'fabric policy history'");
             }
-            JsonNode policy = found == null || found.path("policy").isMissingNode() ? null : found.path("policy");
+            JsonNode policy = match == null || match.path("policy").isMissingNode() ? null : match.path("policy");
             JsonNode effect = policy == null ? call("DELETE", "", null) : call("PUT", "", policy);
             printer.print(
                     effect,
                     () -> policy == null
-                            ? "There is no policy any more: every node reaches every other.\n" + change(effect)
-                            : "The policy of version " + wanted + " is in force: " + effect(effect));
+                            ? "There is no policy any more: every node reaches every other.\n" + formatImpact(effect)
+                            : "The policy of version " + target + " is in force: " + formatSummary(effect));
             return 0;
         }
     }

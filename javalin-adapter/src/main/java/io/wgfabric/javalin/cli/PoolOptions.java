@@ -11,15 +11,15 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options for the address pools of a new cluster. */
+/** Address pool options for a new cluster. */
 final class PoolOptions {
     /**
-     * The pools to try in turn. They avoid the networks that many hosts are in already: other VPNs (100.64.0.0/10,
-     * which some of them also filter, 10.8.0.0/16 and 10.147.0.0/16), Podman (10.88.0.0/15), Kubernetes (10.42.0.0/15,
-     * 10.96.0.0/12, 10.244.0.0/16), Docker (172.17.0.0/16 and up, 192.168.0.0/16), home routers and the first networks
-     * of clouds. The last ones are for a host in all of 10.0.0.0/8.
+     * Default IPv4 pools, in order of preference. They avoid commonly used ranges: other VPNs (100.64.0.0/10, which
+     * some also filter, 10.8.0.0/16 and 10.147.0.0/16), Podman (10.88.0.0/15), Kubernetes (10.42.0.0/15, 10.96.0.0/12,
+     * 10.244.0.0/16), Docker (172.17.0.0/16 and up, 192.168.0.0/16), home routers and default cloud networks. The last
+     * two are for a host attached to all of 10.0.0.0/8.
      */
-    private static final List<Prefix> USUAL = List.of(
+    private static final List<Prefix> DEFAULT_CANDIDATES = List.of(
             Prefix.parse("10.120.0.0/16"),
             Prefix.parse("10.121.0.0/16"),
             Prefix.parse("10.122.0.0/16"),
@@ -30,7 +30,7 @@ final class PoolOptions {
     @Option(
             names = "--pool",
             paramLabel = "CIDR",
-            converter = PrefixParser.class,
+            converter = PrefixConverter.class,
             description =
                     "IPv4 addresses of the nodes; 10.120.0.0/16 if left out, or the next one that this host is not in.")
     private @Nullable Prefix pool;
@@ -42,8 +42,7 @@ final class PoolOptions {
             description = "IPv6 addresses of the nodes; a random unique local /64 if left out.")
     private String pool6 = "auto";
 
-    /** Takes a prefix. */
-    static final class PrefixParser implements ITypeConverter<Prefix> {
+    static final class PrefixConverter implements ITypeConverter<Prefix> {
         @Override
         public Prefix convert(String text) {
             try {
@@ -56,7 +55,7 @@ final class PoolOptions {
 
     List<Prefix> pools() {
         List<Prefix> pools = new ArrayList<>();
-        pools.add(pool == null ? HostNetworks.firstFree(USUAL) : pool);
+        pools.add(pool == null ? HostNetworks.firstFree(DEFAULT_CANDIDATES) : pool);
         switch (pool6) {
             case "none" -> {}
             case "auto" -> pools.add(randomUniqueLocal());
@@ -66,9 +65,8 @@ final class PoolOptions {
     }
 
     /**
-     * Makes a prefix that no other network is likely to have: fd, a global id of 40 random bits, subnet 0. RFC 4193
-     * section 3.2.2 derives the global id from time and machine by a hash where no good source of randomness is at
-     * hand; here one is, which section 3.2.1 prefers.
+     * Generates a unique local prefix: fd, a random 40-bit global ID, and subnet 0. The ID comes from a secure random
+     * source (RFC 4193 section 3.2.1), so the hash of time and host in section 3.2.2 is not needed.
      */
     private static Prefix randomUniqueLocal() {
         byte[] globalId = new byte[5];

@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric server recover}. */
+/** Implements {@code fabric server recover}, which restarts a cluster from one manager after quorum is lost. */
 @Command(
         name = "recover",
         description =
@@ -32,7 +32,7 @@ final class RecoverCommand implements Callable<Integer> {
             names = "--data",
             paramLabel = "DIR",
             description = "The data folder of the manager (env FABRIC_DATA, else /var/lib/fabric).")
-    private @Nullable Path data;
+    private @Nullable Path dataDir;
 
     @Option(
             names = "--reason",
@@ -50,11 +50,11 @@ final class RecoverCommand implements Callable<Integer> {
             throw new IllegalStateException("picocli fills this in");
         }
         PrintWriter out = spec.commandLine().getOut();
-        Path folder = ClientOptions.dataFolder(data);
+        Path directory = ClientOptions.resolveDataDir(dataDir);
         try (QuorumRecovery recovery = QuorumRecovery.open(
-                folder, ServerCommand.environment(spec.commandLine().getErr()))) {
+                directory, ServerCommand.environment(spec.commandLine().getErr()))) {
             QuorumRecovery.RecoveryPlan plan = recovery.plan();
-            describe(plan, out);
+            printPlan(plan, out);
             if (!yes) {
                 out.println();
                 out.println("Nothing was changed. If those are lost for good, repeat this with --yes.");
@@ -62,19 +62,19 @@ final class RecoverCommand implements Callable<Integer> {
                 return 0;
             }
             out.flush();
-            Revision revision = recovery.execute(user(), reason);
+            Revision revision = recovery.execute(currentUser(), reason);
             out.println();
             out.println("Done: epoch " + plan.epoch() + " begins at revision " + revision + " with manager "
                     + plan.survivor() + " alone. Start it, and let it grow again:");
             out.println();
-            out.println("    fabric server run --data " + folder);
-            out.println("    fabric token create --role manager --data " + folder);
+            out.println("    fabric server run --data " + directory);
+            out.println("    fabric token create --role manager --data " + directory);
             out.flush();
             return 0;
         }
     }
 
-    private static void describe(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
+    private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
         out.println("Cluster " + plan.cluster() + " goes on in epoch " + plan.epoch() + " with manager "
                 + plan.survivor() + " (" + plan.node() + ") alone, from revision " + plan.revision() + ".");
         out.println(
@@ -89,10 +89,10 @@ final class RecoverCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns the name of the current user, as it goes into the audit chain. */
-    static String user() {
+    /** Returns the OS user name to record in the audit log. */
+    static String currentUser() {
         String name = System.getProperty("user.name", "");
-        String known = name.isBlank() ? "unknown" : name;
-        return known.length() <= 64 ? known : known.substring(0, 64);
+        String nonBlank = name.isBlank() ? "unknown" : name;
+        return nonBlank.length() <= 64 ? nonBlank : nonBlank.substring(0, 64);
     }
 }

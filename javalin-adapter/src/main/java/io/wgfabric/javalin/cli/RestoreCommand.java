@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric restore}. */
+/** Implements {@code fabric restore}, which creates a manager from a backup. */
 @Command(
         name = "restore",
         description = "Make one new manager out of a backup, when all managers are lost. Everything is verified before"
@@ -52,7 +52,7 @@ final class RestoreCommand implements Callable<Integer> {
     private String reason = "";
 
     @Option(names = "--check", description = "Only verify the backup and say what is in it.")
-    private boolean check;
+    private boolean verifyOnly;
 
     @Override
     public Integer call() throws IOException {
@@ -67,22 +67,22 @@ final class RestoreCommand implements Callable<Integer> {
                 + String.join(", ", contents.managers()) + ".");
         out.println("State digest  " + contents.digest().hex());
         out.flush();
-        if (check) {
+        if (verifyOnly) {
             return 0;
         }
         ServerSettings settings = options.settings();
         Revision revision = restore.execute(
-                options.data(),
+                options.dataDir(),
                 settings,
-                RecoverCommand.user(),
+                RecoverCommand.currentUser(),
                 reason,
                 ServerCommand.environment(spec.commandLine().getErr()).withPassphrase(passphrase));
         out.println();
         out.println("Restored: epoch " + (contents.epoch() + 1) + " begins at revision " + revision + " with manager "
                 + settings.name() + " alone. Start it, and let it grow again:");
         out.println();
-        out.println("    fabric server run --data " + options.data());
-        out.println("    fabric token create --role manager --data " + options.data());
+        out.println("    fabric server run --data " + options.dataDir());
+        out.println("    fabric token create --role manager --data " + options.dataDir());
         out.println();
         out.println("Peers find it if it is where a manager was before; else, on each: fabric peer run --manager "
                 + settings.advertise() + ":" + settings.advertisedPort());

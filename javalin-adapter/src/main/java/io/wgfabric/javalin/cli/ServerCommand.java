@@ -34,7 +34,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric server}: a manager on this machine. */
+/** Implements {@code fabric server}, which runs and maintains a manager on this host. */
 @Command(
         name = "server",
         description = "Run a manager on this machine.",
@@ -44,20 +44,20 @@ import picocli.CommandLine.Spec;
             "  fabric server join --token TOKEN       add this machine as a manager",
         })
 @Subcommands({
-    ServerCommand.Init.class,
-    ServerCommand.Join.class,
-    ServerCommand.Run.class,
+    ServerCommand.InitCommand.class,
+    ServerCommand.JoinCommand.class,
+    ServerCommand.RunCommand.class,
     RecoverCommand.class,
-    ServerCommand.Erase.class,
-    SealingCommands.Passphrase.class,
-    SealingCommands.Rotate.class
+    ServerCommand.EraseCommand.class,
+    SealingKeyCommands.PassphraseCommand.class,
+    SealingKeyCommands.RotateCommand.class
 })
 final class ServerCommand {
 
     private static final Logger LOGGER = System.getLogger(ServerCommand.class.getName());
 
     /** The lifetime of the tokens that {@code init} prints. */
-    private static final Duration FIRST_TTL = Duration.ofHours(24);
+    private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
 
     static ServerEnvironment environment(PrintWriter err) {
         return environment(err, ReplicatedLogFactory::jgroups);
@@ -69,11 +69,11 @@ final class ServerCommand {
                 replication,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),
-                line -> Logs.say(err, java.util.logging.Level.INFO, "", line, null));
+                message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null));
     }
 
-    /** A command that starts a manager, says so, and serves until it is told to stop. */
-    abstract static class Serving implements Callable<Integer> {
+    /** Base class of the commands that start a manager and run it until shutdown. */
+    abstract static class ManagerLaunchCommand implements Callable<Integer> {
         @Spec
         private @Nullable CommandSpec spec;
 
@@ -84,14 +84,14 @@ final class ServerCommand {
         private PassphraseOptions passphrase = new PassphraseOptions();
 
         @Mixin
-        private LogOptions log = new LogOptions();
+        private LogOptions logOptions = new LogOptions();
 
-        abstract FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException;
+        abstract FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException;
 
-        abstract void announce(FabricServer server, ServerOptions given, PrintWriter out);
+        abstract void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out);
 
-        /** Returns whether the process ends as soon as the manager has started. */
-        boolean thenExits() {
+        /** Returns whether the process exits as soon as the manager has started. */
+        boolean exitsAfterStart() {
             return false;
         }
 
@@ -100,75 +100,76 @@ final class ServerCommand {
             if (spec == null) {
                 throw new IllegalStateException("picocli fills this in");
             }
-            log.apply();
+            logOptions.apply();
             var unused = NativeCrypto.install();
             PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
             FabricServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
-            if (thenExits()) {
+            if (exitsAfterStart()) {
                 try (server) {
-                    announce(server, options, out);
+                    printStartupMessage(server, options, out);
                     out.flush();
                 }
                 return 0;
             }
-            ManagerClients.CachingClientProvider access = new ManagerClients.CachingClientProvider(options.data());
-            Runnable endCommands = CommandServer.start(options.data(), command -> lend(access, command));
-            Thread stop = new Thread(() -> stop(server, endCommands), "fabric-stop");
-            Runtime.getRuntime().addShutdownHook(stop);
-            announce(server, options, out);
+            ManagerClients.CachingClientProvider access = new ManagerClients.CachingClientProvider(options.dataDir());
+            Runnable stopCommandServer =
+                    CommandServer.start(options.dataDir(), command -> shareClient(access, command));
+            Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
+            printStartupMessage(server, options, out);
             out.flush();
             boolean removed = server.awaitStop();
-            endCommands.run();
-            Throwable halted = server.haltCause();
+            stopCommandServer.run();
+            Throwable failure = server.haltCause();
             if (removed) {
-                failed(err, "this manager was removed from the cluster; its data folder is of no more use");
-            } else if (halted != null) {
-                failed(
+                printError(err, "this manager was removed from the cluster; its data folder is of no more use");
+            } else if (failure != null) {
+                printError(
                         err,
-                        "this manager stopped: " + OneLine.of(halted)
+                        "this manager stopped: " + ErrorMessages.oneLine(failure)
                                 + "; look at the disk and the log above, then 'fabric server run'");
             }
-            forget(stop);
-            return removed || halted != null ? 1 : 0;
-        }
-
-        /** Returns whether a command asks the managers, and lets it do so over connections that are open. */
-        private static boolean lend(ManagerClients.CachingClientProvider access, Object command) {
-            if (!(command instanceof Inquiry inquiry)) {
-                return false;
-            }
-            try {
-                inquiry.managers.use(access.client());
-                return true;
-            } catch (IOException e) {
-                // The caller meets the same, and says what to do.
-                return false;
-            }
-        }
-
-        private static void failed(PrintWriter err, String line) {
-            Logs.say(err, java.util.logging.Level.SEVERE, FabricCommand.PREFIX, line, null);
+            removeHook(shutdownHook);
+            return removed || failure != null ? 1 : 0;
         }
 
         /**
-         * Removes the shutdown hook. Its exit status is for a process that was told to stop, which did not happen here.
+         * Gives an API command this process's open manager connections. Returns false if the command cannot run here.
          */
-        private static void forget(Thread stop) {
+        private static boolean shareClient(ManagerClients.CachingClientProvider access, Object command) {
+            if (!(command instanceof ApiCommand apiCommand)) {
+                return false;
+            }
             try {
-                Runtime.getRuntime().removeShutdownHook(stop);
+                apiCommand.client.useClient(access.client());
+                return true;
+            } catch (IOException e) {
+                // The CLI process will hit the same error and report it.
+                return false;
+            }
+        }
+
+        private static void printError(PrintWriter err, String message) {
+            ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, FabricCommand.ERROR_PREFIX, message, null);
+        }
+
+        /** Removes the shutdown hook, whose exit status 0 is meant only for a requested shutdown. */
+        private static void removeHook(Thread shutdownHook) {
+            try {
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
                 LOGGER.log(Level.DEBUG, "the process was told to stop, and stops");
             }
         }
 
         /**
-         * Stops the manager and ends the process with status 0: being told to stop is no failure, whatever the JVM
-         * makes of the signal.
+         * Stops the manager and exits with status 0. A requested shutdown is not a failure, so this overrides the JVM's
+         * signal exit status.
          */
-        private static void stop(FabricServer server, Runnable endCommands) {
-            endCommands.run();
+        private static void stop(FabricServer server, Runnable stopCommandServer) {
+            stopCommandServer.run();
             server.close();
             System.out.flush();
             System.err.flush();
@@ -185,30 +186,31 @@ final class ServerCommand {
                 "  fabric server init --name m1 --advertise m1.example.net",
                 "  fabric server init --pool 10.80.0.0/16 --pool6 none --topology hub",
             })
-    static final class Init extends Serving {
+    static final class InitCommand extends ManagerLaunchCommand {
         @Mixin
         private PoolOptions pools = new PoolOptions();
 
         @Option(
                 names = "--topology",
                 paramLabel = "mesh|hub",
-                converter = MeshCommand.TopologyParser.class,
+                converter = MeshCommand.TopologyConverter.class,
                 defaultValue = "mesh",
                 description = "Who has a tunnel with whom: each with each, or all with the managers; ${DEFAULT-VALUE}"
                         + " if left out, and 'fabric mesh set' changes it.")
         private Topology topology = Topology.MESH;
 
         @Mixin
-        private ExitOption exit = new ExitOption();
+        private ThenExitOption exitOption = new ThenExitOption();
 
         @Override
-        boolean thenExits() {
-            return exit.isGiven();
+        boolean exitsAfterStart() {
+            return exitOption.isEnabled();
         }
 
         @Override
-        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
-            FabricServer server = FabricServer.init(given.data(), given.settings(), pools.pools(), environment);
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            FabricServer server =
+                    FabricServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
             if (topology != Topology.MESH) {
                 var unused = server.fabric()
                         .submit(
@@ -223,28 +225,28 @@ final class ServerCommand {
         }
 
         @Override
-        void announce(FabricServer server, ServerOptions given, PrintWriter out) {
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
             ServerSettings settings = server.settings();
             out.println("Cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " is up. Its first manager is "
                     + server.self().name() + " at " + settings.advertise() + ":" + settings.advertisedPort() + ".");
             out.println();
-            if (Terminal.out()) {
-                showTokens(server, out);
+            if (Terminal.isStdoutTty()) {
+                printTokens(server, out);
             } else {
-                // Without a terminal the output is a log, which others read and keep, so no token is printed.
+                // Without a terminal, the output probably goes to a log that others can read, so print no tokens.
                 out.println(
                         "Add peers with what 'fabric token create --role peer' prints, and managers, two more of which"
                                 + " let any one fail, with 'fabric token create --role manager'.");
             }
             out.println();
-            out.println("The admin's credential is " + given.data().resolve("operator.json")
+            out.println("The admin's credential is " + serverOptions.dataDir().resolve("operator.json")
                     + "; whoever can read it rules the cluster.");
         }
 
-        private static void showTokens(FabricServer server, PrintWriter out) {
-            IssuedToken peer = issue(server, Role.PEER, 0);
-            IssuedToken manager = issue(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
+        private static void printTokens(FabricServer server, PrintWriter out) {
+            IssuedToken peer = issueToken(server, Role.PEER, 0);
+            IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
             out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
@@ -255,12 +257,12 @@ final class ServerCommand {
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
         }
 
-        private static IssuedToken issue(FabricServer server, Role role, int uses) {
+        private static IssuedToken issueToken(FabricServer server, Role role, int uses) {
             return server.tokens()
                     .issue(
                             Actor.system("init"),
                             new RequestId(UUID.randomUUID().toString()),
-                            CreateTokenRequest.of(role, FIRST_TTL, uses))
+                            CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses))
                     .toCompletableFuture()
                     .join();
         }
@@ -271,7 +273,7 @@ final class ServerCommand {
             description = "Join a cluster with this machine as one more manager.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric server join --token TOKEN --name m2")
-    static final class Join extends Serving {
+    static final class JoinCommand extends ManagerLaunchCommand {
         @Option(
                 names = "--token",
                 required = true,
@@ -282,23 +284,24 @@ final class ServerCommand {
         private String token = "";
 
         @Mixin
-        private ManagerOption managers = new ManagerOption();
+        private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Mixin
-        private ExitOption exit = new ExitOption();
+        private ThenExitOption exitOption = new ThenExitOption();
 
         @Override
-        boolean thenExits() {
-            return exit.isGiven();
+        boolean exitsAfterStart() {
+            return exitOption.isEnabled();
         }
 
         @Override
-        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
-            return FabricServer.join(given.data(), given.settings(), token, managers.places(), environment);
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            return FabricServer.join(
+                    serverOptions.dataDir(), serverOptions.settings(), token, managerOption.addresses(), environment);
         }
 
         @Override
-        void announce(FabricServer server, ServerOptions given, PrintWriter out) {
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
             out.println("Manager " + server.self().name() + " has joined cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " and has a vote.");
         }
@@ -310,25 +313,26 @@ final class ServerCommand {
                     "Erase the stopped manager of this machine: its tunnel, routing rules, state and keys. The cluster is not told.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric server erase --yes")
-    static final class Erase implements Callable<Integer> {
+    static final class EraseCommand implements Callable<Integer> {
         @Mixin
-        private PeerCommand.Place place = new PeerCommand.Place();
+        private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
 
         @Option(names = "--yes", description = "Do it; without this nothing is changed.")
         private boolean yes;
 
         @Override
         public Integer call() throws IOException {
-            Path folder = place.store().directory();
-            String name = FabricServer.settings(folder).name();
+            Path dataDir = nodeOptions.store().directory();
+            String name = FabricServer.settings(dataDir).name();
             if (!yes) {
                 throw new IOException(
                         "manager " + name + " may have the last copy of the cluster; back it up, then add --yes");
             }
-            FabricServer.erase(folder);
-            place.out()
+            FabricServer.erase(dataDir);
+            nodeOptions
+                    .out()
                     .println("Manager " + name + " is erased; where its cluster lives on: fabric node remove " + name);
-            place.out().flush();
+            nodeOptions.out().flush();
             return 0;
         }
     }
@@ -341,18 +345,22 @@ final class ServerCommand {
                 "  fabric server run --data /srv/fabric",
                 "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after a move",
             })
-    static final class Run extends Serving {
+    static final class RunCommand extends ManagerLaunchCommand {
         @Mixin
-        private ManagerOption managers = new ManagerOption();
+        private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Override
-        FabricServer start(ServerOptions given, ServerEnvironment environment) throws IOException {
-            Path data = given.data();
-            return FabricServer.run(data, given.changed(FabricServer.settings(data)), managers.places(), environment);
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            Path dataDir = serverOptions.dataDir();
+            return FabricServer.run(
+                    dataDir,
+                    serverOptions.applyTo(FabricServer.settings(dataDir)),
+                    managerOption.addresses(),
+                    environment);
         }
 
         @Override
-        void announce(FabricServer server, ServerOptions given, PrintWriter out) {
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
             out.println("Manager " + server.self().name() + " serves again, at revision "
                     + server.fabric().view().revision() + ".");
         }

@@ -9,15 +9,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a manager. An option that is left out has its default, or on a restart the value of before. */
+/** Command-line options of a manager. An omitted option takes its default, or on a restart its previous value. */
 final class ServerOptions {
     /**
-     * The range of election timeouts, in milliseconds. Below it a pause of Java's garbage collector causes an election;
-     * above it nobody would wait for a leader.
+     * Bounds of the election timeout. Below the minimum, a GC pause triggers an election; above the maximum, failover
+     * takes too long.
      */
-    private static final int MIN_ELECTION = 50;
+    private static final int MIN_ELECTION_TIMEOUT_MILLIS = 50;
 
-    private static final int MAX_ELECTION = 60_000;
+    private static final int MAX_ELECTION_TIMEOUT_MILLIS = 60_000;
 
     @Option(
             names = "--name",
@@ -35,7 +35,7 @@ final class ServerOptions {
             names = "--data",
             paramLabel = "DIR",
             description = "Where all of it is kept (env FABRIC_DATA, else /var/lib/fabric).")
-    private @Nullable Path data;
+    private @Nullable Path dataDir;
 
     @Option(
             names = "--sealing-key",
@@ -85,65 +85,67 @@ final class ServerOptions {
                             + " managers (env FABRIC_ELECTION_TIMEOUT). If left out it fits itself to the network.")
     private @Nullable Integer electionTimeout;
 
-    /** Returns how this manager replicates. This is not a stored setting, so the next start may leave it out. */
+    /**
+     * Returns the opener of the replicated log. The election timeout is not persisted, so it applies only to this run.
+     */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
             return ReplicatedLogFactory::jgroups;
         }
-        if (electionTimeout < MIN_ELECTION || electionTimeout > MAX_ELECTION) {
-            throw new IllegalArgumentException("--election-timeout lies between " + MIN_ELECTION + " and "
-                    + MAX_ELECTION + " ms, not " + electionTimeout);
+        if (electionTimeout < MIN_ELECTION_TIMEOUT_MILLIS || electionTimeout > MAX_ELECTION_TIMEOUT_MILLIS) {
+            throw new IllegalArgumentException("--election-timeout lies between " + MIN_ELECTION_TIMEOUT_MILLIS
+                    + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, not " + electionTimeout);
         }
         return ReplicatedLogFactory.jgroups(Duration.ofMillis(electionTimeout));
     }
 
-    Path data() {
-        return ClientOptions.dataFolder(data);
+    Path dataDir() {
+        return ClientOptions.resolveDataDir(dataDir);
     }
 
     /** Returns the settings of a new manager. */
     ServerSettings settings() {
         String address = advertise == null ? HostPort.detectLocalAddress() : advertise;
-        int main = or(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
-        return changed(new ServerSettings(
-                HostName.asNodeName("manager"),
+        int mainPort = orDefault(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
+        return applyTo(new ServerSettings(
+                HostName.toNodeName("manager"),
                 HostPort.parse(address, ServerSettings.DEFAULT_PORT).host(),
                 ServerSettings.DEFAULT_PORT,
                 ServerSettings.DEFAULT_BIND,
                 ServerSettings.DEFAULT_PORT,
                 ServerSettings.DEFAULT_REPLICATION_PORT,
-                main,
-                main == 65_535 ? main - 1 : main + 1,
+                mainPort,
+                mainPort == 65_535 ? mainPort - 1 : mainPort + 1,
                 0,
                 ServerSettings.DEFAULT_INTERFACE,
                 true));
     }
 
-    /** Returns the settings of a manager that has run before, with the changes that the options ask for. */
-    ServerSettings changed(ServerSettings before) {
-        int newPort = or(port, before.port());
-        // The two ports differ behind a forwarded port; otherwise the advertised one follows the other.
-        int advertisedBefore = before.advertisedPort() == before.port() ? newPort : before.advertisedPort();
+    /** Returns the given settings with the specified options applied. */
+    ServerSettings applyTo(ServerSettings previous) {
+        int newPort = orDefault(port, previous.port());
+        // The advertised port follows the listen port, unless they already differ because of port forwarding.
+        int advertisedPort = previous.advertisedPort() == previous.port() ? newPort : previous.advertisedPort();
         HostPort advertised = advertise == null
-                ? new HostPort(before.advertise(), advertisedBefore)
+                ? new HostPort(previous.advertise(), advertisedPort)
                 : HostPort.parse(advertise, newPort);
-        ServerSettings changed = new ServerSettings(
-                name == null ? before.name() : new NodeName(name).text(),
+        ServerSettings updated = new ServerSettings(
+                name == null ? previous.name() : new NodeName(name).text(),
                 advertised.host(),
                 advertised.port(),
-                bind == null ? before.bind() : bind,
+                bind == null ? previous.bind() : bind,
                 newPort,
-                or(replicationPort, before.replicationPort()),
-                or(wireguardPort, before.wireguardPort()),
-                or(sparePort, before.sparePort()),
-                or(stunPort, before.stunPort()),
-                interfaceName == null ? before.interfaceName() : interfaceName,
-                before.tunnel() && !noTunnel,
-                before.sealingKey());
-        return sealingKey == null ? changed : changed.withSealingKey(sealingKey);
+                orDefault(replicationPort, previous.replicationPort()),
+                orDefault(wireguardPort, previous.wireguardPort()),
+                orDefault(sparePort, previous.sparePort()),
+                orDefault(stunPort, previous.stunPort()),
+                interfaceName == null ? previous.interfaceName() : interfaceName,
+                previous.tunnel() && !noTunnel,
+                previous.sealingKey());
+        return sealingKey == null ? updated : updated.withSealingKey(sealingKey);
     }
 
-    private static int or(@Nullable Integer given, int otherwise) {
-        return given == null ? otherwise : given;
+    private static int orDefault(@Nullable Integer value, int fallback) {
+        return value == null ? fallback : value;
     }
 }

@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the subcommands of a command, in the order of its help. Picocli's own attribute reads the options of all of
- * them at each start; {@link CommandTree} reads those of the one that was typed.
+ * Declares a command's subcommands, in help order. Picocli's own attribute loads all of them at every start, whereas
+ * {@link CommandTree} loads only the one that is invoked.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)

@@ -7,60 +7,57 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The terminal of whoever typed a command. It is this process's own, except on a thread of the {@link CommandServer}.
- * The launcher finds out whether there is one, since Java tells only of input and output together.
+ * The terminal of the user who ran a command. It is this process's own terminal, except on a {@link CommandServer}
+ * thread. The launcher script detects it, because Java cannot test input and output separately.
  */
 class Terminal {
-    private static final ThreadLocal<@Nullable Terminal> OF_CALLER = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Terminal> REMOTE = new ThreadLocal<>();
 
-    /** Whether standard output is a terminal. */
-    final boolean out;
+    final boolean stdoutIsTty;
 
-    /** Whether standard input is a terminal. */
-    final boolean in;
+    final boolean stdinIsTty;
 
-    /** Whether colours are wanted in what is printed. */
-    final boolean colours;
+    final boolean colorEnabled;
 
-    Terminal(boolean out, boolean in, boolean colours) {
-        this.out = out;
-        this.in = in;
-        this.colours = colours;
+    Terminal(boolean stdoutIsTty, boolean stdinIsTty, boolean colorEnabled) {
+        this.stdoutIsTty = stdoutIsTty;
+        this.stdinIsTty = stdinIsTty;
+        this.colorEnabled = colorEnabled;
     }
 
     static Terminal current() {
-        Terminal ofCaller = OF_CALLER.get();
-        if (ofCaller != null) {
-            return ofCaller;
+        Terminal remote = REMOTE.get();
+        if (remote != null) {
+            return remote;
         }
-        boolean out = Boolean.getBoolean("fabric.terminal");
+        boolean stdoutIsTty = Boolean.getBoolean("fabric.terminal");
         return new Terminal(
-                out,
+                stdoutIsTty,
                 Boolean.getBoolean("fabric.terminal.in"),
-                Colour.isOn(out, System.getenv("NO_COLOR"), System.getenv("TERM")));
+                AnsiColor.isEnabled(stdoutIsTty, System.getenv("NO_COLOR"), System.getenv("TERM")));
     }
 
-    /** Makes this the terminal of the calling thread, for the rest of its life. */
+    /** Makes this the calling thread's terminal for the rest of the thread's life. */
     void attach() {
-        OF_CALLER.set(this);
+        REMOTE.set(this);
     }
 
-    /** Returns whether this thread runs a command for another process. */
+    /** Returns whether this thread is running a command for another process. */
     static boolean isRemote() {
-        return OF_CALLER.get() != null;
+        return REMOTE.get() != null;
     }
 
-    /** Returns whether standard output is a terminal. */
-    static boolean out() {
-        return current().out;
+    /** Returns whether the current thread's standard output is a terminal. */
+    static boolean isStdoutTty() {
+        return current().stdoutIsTty;
     }
 
-    /** Returns whether somebody can answer a question, which needs a terminal for both input and output. */
-    boolean canAsk() {
-        return out && in;
+    /** Returns whether the user can be prompted, which requires both input and output to be a terminal. */
+    boolean isInteractive() {
+        return stdoutIsTty && stdinIsTty;
     }
 
-    /** Returns the line that somebody types; empty at the end of the input. */
+    /** Reads a line of user input. Returns an empty string at end of input. */
     String readLine() throws IOException {
         String line = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
         return line == null ? "" : line;

@@ -3,21 +3,21 @@ package io.wgfabric.javalin.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A table whose columns are as wide as their content, with three spaces between them. */
+/** A plain-text table whose columns are sized to their content and separated by three spaces. */
 public final class TextTable {
     private static final String GAP = "   ";
 
-    /** The least width of a last column that is broken into lines. */
-    private static final int LEAST_WIDTH = 20;
+    /** The minimum width of a wrapped last column. */
+    private static final int MIN_WRAP_WIDTH = 20;
 
     private final List<List<Object>> rows = new ArrayList<>();
-    private int limit = Integer.MAX_VALUE;
+    private int maxWidth = Integer.MAX_VALUE;
 
     public TextTable(String... header) {
         rows.add(List.of((Object[]) header));
     }
 
-    /** Makes a table with these columns. */
+    /** Creates a table with the given column headings. */
     static TextTable of(List<String> header) {
         return new TextTable(header.toArray(String[]::new));
     }
@@ -26,23 +26,25 @@ public final class TextTable {
         rows.add(List.copyOf(cells));
     }
 
-    /** Breaks the text of the last column into lines, so that no line of the table is wider than this. */
-    TextTable within(int columns) {
-        limit = columns;
+    /** Wraps the last column so that lines do not exceed the given width. */
+    TextTable withMaxWidth(int width) {
+        maxWidth = width;
         return this;
     }
 
-    /** @param cells shown as their text; a {@link Colour.Text} in its colour, where there are colours */
+    /**
+     * @param cells the values, rendered as strings; a {@link AnsiColor.ColoredText} is colored if colors are enabled
+     */
     public void row(Object... cells) {
         rows.add(List.of(cells));
     }
 
     @Override
     public String toString() {
-        return text(Terminal.current().colours);
+        return render(Terminal.current().colorEnabled);
     }
 
-    String text(boolean colours) {
+    String render(boolean color) {
         int columns = rows.get(0).size();
         int[] widths = new int[columns];
         for (List<Object> row : rows) {
@@ -50,9 +52,9 @@ public final class TextTable {
                 widths[i] = Math.max(widths[i], String.valueOf(row.get(i)).length());
             }
         }
-        int before = 0;
+        int indent = 0;
         for (int i = 0; i < columns - 1; i++) {
-            before += widths[i] + GAP.length();
+            indent += widths[i] + GAP.length();
         }
         StringBuilder out = new StringBuilder();
         for (List<Object> row : rows) {
@@ -61,32 +63,33 @@ public final class TextTable {
                 Object cell = row.get(i);
                 String text = String.valueOf(cell);
                 line.append(
-                                colours && cell instanceof Colour.Text shown
-                                        ? shown.colour().paint(text)
+                                color && cell instanceof AnsiColor.ColoredText colored
+                                        ? colored.color().colorize(text)
                                         : text)
                         .append(" ".repeat(widths[i] - text.length()))
                         .append(GAP);
             }
-            List<String> last = broken(String.valueOf(row.get(columns - 1)), Math.max(LEAST_WIDTH, limit - before));
-            out.append((line + last.get(0)).stripTrailing()).append('\n');
-            for (String more : last.subList(1, last.size())) {
-                out.append(" ".repeat(before)).append(more).append('\n');
+            List<String> lastCellLines =
+                    wrap(String.valueOf(row.get(columns - 1)), Math.max(MIN_WRAP_WIDTH, maxWidth - indent));
+            out.append((line + lastCellLines.get(0)).stripTrailing()).append('\n');
+            for (String continuation : lastCellLines.subList(1, lastCellLines.size())) {
+                out.append(" ".repeat(indent)).append(continuation).append('\n');
             }
         }
         return out.toString();
     }
 
-    /** Breaks a text into lines, at spaces if there are any, else anywhere. */
-    private static List<String> broken(String text, int width) {
+    /** Wraps text at spaces, or mid-word if there are none. */
+    private static List<String> wrap(String text, int width) {
         List<String> lines = new ArrayList<>();
-        String rest = text;
-        while (rest.length() > width) {
-            int space = rest.lastIndexOf(' ', width);
+        String remaining = text;
+        while (remaining.length() > width) {
+            int space = remaining.lastIndexOf(' ', width);
             int end = space > 0 ? space : width;
-            lines.add(rest.substring(0, end));
-            rest = rest.substring(end).strip();
+            lines.add(remaining.substring(0, end));
+            remaining = remaining.substring(end).strip();
         }
-        lines.add(rest);
+        lines.add(remaining);
         return lines;
     }
 }

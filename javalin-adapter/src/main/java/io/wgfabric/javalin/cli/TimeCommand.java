@@ -4,13 +4,13 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric time}: the cluster's time, by which tokens and quarantines end. */
+/** Implements {@code fabric time}, which manages the cluster time that governs token and quarantine expiry. */
 @Command(
         name = "time",
         description = "Show the cluster's time, and set it right after a clock was wrong.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric time show", "  fabric time set"})
-@Subcommands({TimeCommand.Show.class, TimeCommand.Change.class})
+@Subcommands({TimeCommand.ShowCommand.class, TimeCommand.SetCommand.class})
 final class TimeCommand {
 
     @Command(
@@ -18,18 +18,18 @@ final class TimeCommand {
             description = "Show the cluster's time, and what the managers' clocks agree on.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric time show -o json")
-    static final class Show extends Inquiry {
+    static final class ShowCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode status = managers.call("GET", "/v1/status", null);
+            JsonNode status = client.call("GET", "/v1/status", null);
             JsonNode time = status.path("time");
             printer.print(
                     time,
-                    () -> "Cluster   " + Cells.text(time, "state") + '\n'
-                            + "Managers  " + Cells.text(time, "agreed") + '\n'
-                            + "Offset    " + Cells.text(time, "offsetMillis") + " ms, of "
-                            + Cells.text(status.path("manager"), "name") + '\n'
-                            + (time.has("trouble") ? "Trouble   " + Cells.text(time, "trouble") + '\n' : ""));
+                    () -> "Cluster   " + TableCells.text(time, "state") + '\n'
+                            + "Managers  " + TableCells.text(time, "agreed") + '\n'
+                            + "Offset    " + TableCells.text(time, "offsetMillis") + " ms, of "
+                            + TableCells.text(status.path("manager"), "name") + '\n'
+                            + (time.has("trouble") ? "Trouble   " + TableCells.text(time, "trouble") + '\n' : ""));
             return 0;
         }
     }
@@ -43,18 +43,18 @@ final class TimeCommand {
             },
             footerHeading = "%nExamples:%n",
             footer = "  fabric time set")
-    static final class Change extends Inquiry {
+    static final class SetCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode set = managers.call("POST", "/v1/time", null);
-            printer.print(set, () -> text(set));
+            JsonNode response = client.call("POST", "/v1/time", null);
+            printer.print(response, () -> format(response));
             return 0;
         }
 
-        private static String text(JsonNode set) {
-            StringBuilder out = new StringBuilder(
-                    "the cluster's time was " + Cells.text(set, "before") + " and is " + Cells.text(set, "now") + '\n');
-            for (JsonNode name : set.path("letIn")) {
+        private static String format(JsonNode response) {
+            StringBuilder out = new StringBuilder("the cluster's time was " + TableCells.text(response, "before")
+                    + " and is " + TableCells.text(response, "now") + '\n');
+            for (JsonNode name : response.path("letIn")) {
                 out.append("the quarantine of ")
                         .append(name.asString())
                         .append(" had ended too early; if it should last: fabric node quarantine ")

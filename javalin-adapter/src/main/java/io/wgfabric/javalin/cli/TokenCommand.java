@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 import tools.jackson.databind.JsonNode;
 
-/** {@code fabric token}: the tokens with which nodes join. */
+/** Implements {@code fabric token}, which manages join tokens. */
 @Command(
         name = "token",
         description = "Make, list and revoke join tokens.",
@@ -30,15 +30,14 @@ import tools.jackson.databind.JsonNode;
             "  fabric token revoke t-0123456789abc",
         })
 @Subcommands({
-    TokenCommand.Create.class,
-    TokenCommand.ListTokens.class,
-    TokenCommand.Show.class,
-    TokenCommand.Revoke.class
+    TokenCommand.CreateCommand.class,
+    TokenCommand.ListCommand.class,
+    TokenCommand.ShowCommand.class,
+    TokenCommand.RevokeCommand.class
 })
 final class TokenCommand {
 
-    /** Takes {@code peer} or {@code mgmt}. */
-    static final class RoleParser implements ITypeConverter<Role> {
+    static final class RoleConverter implements ITypeConverter<Role> {
         @Override
         public Role convert(String text) {
             try {
@@ -49,8 +48,8 @@ final class TokenCommand {
         }
     }
 
-    /** Takes the literal of an address. */
-    static final class AddressParser implements ITypeConverter<Address> {
+    /** Converts an IP address literal. */
+    static final class AddressConverter implements ITypeConverter<Address> {
         @Override
         public Address convert(String text) {
             try {
@@ -61,8 +60,8 @@ final class TokenCommand {
         }
     }
 
-    /** Takes a number, or {@code unlimited} for 0. */
-    static final class Uses implements ITypeConverter<Integer> {
+    /** Converts a positive number, or {@code unlimited} to 0. */
+    static final class UsesConverter implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
             if (text.equals("unlimited")) {
@@ -92,12 +91,12 @@ final class TokenCommand {
                 "  fabric token create --role peer --not-before 2026-03-01T08:00:00Z",
                 "  fabric token create --role manager",
             })
-    static final class Create extends Inquiry {
+    static final class CreateCommand extends ApiCommand {
         @Option(
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                converter = RoleParser.class,
+                converter = RoleConverter.class,
                 description = "peer, device or manager (also: mgmt).")
         private Role role = Role.PEER;
 
@@ -105,7 +104,7 @@ final class TokenCommand {
                 names = "--ttl",
                 paramLabel = "TIME",
                 defaultValue = "1h",
-                converter = HumanTime.Parser.class,
+                converter = TimeFormat.DurationConverter.class,
                 description = "How long it admits: 90s, 15m, 1h, 7d; 1h if left out.")
         private Duration ttl = Duration.ofHours(1);
 
@@ -113,7 +112,7 @@ final class TokenCommand {
                 names = "--uses",
                 paramLabel = "N",
                 defaultValue = "1",
-                converter = Uses.class,
+                converter = UsesConverter.class,
                 description = "How many nodes it admits, or 'unlimited'; 1 if left out.")
         private int uses = 1;
 
@@ -123,7 +122,7 @@ final class TokenCommand {
         @Option(
                 names = "--address",
                 paramLabel = "IP",
-                converter = AddressParser.class,
+                converter = AddressConverter.class,
                 description = "A fixed overlay address for the one node.")
         private @Nullable Address address;
 
@@ -133,14 +132,14 @@ final class TokenCommand {
         @Option(
                 names = "--grace",
                 paramLabel = "TIME",
-                converter = HumanTime.Parser.class,
+                converter = TimeFormat.DurationConverter.class,
                 description = "How long ephemeral nodes may be away; 5m if left out.")
         private @Nullable Duration grace;
 
         @Option(
                 names = "--not-before",
                 paramLabel = "WHEN",
-                converter = HumanTime.MomentParser.class,
+                converter = TimeFormat.InstantConverter.class,
                 description = "From when it admits: 2026-03-01T08:00:00Z; from now on if left out. --ttl counts from"
                         + " then.")
         private @Nullable Instant notBefore;
@@ -150,7 +149,7 @@ final class TokenCommand {
 
         @Override
         public Integer call() throws IOException {
-            Long away = grace == null ? null : grace.toSeconds();
+            Long graceSeconds = grace == null ? null : grace.toSeconds();
             CreateTokenRequest body = new CreateTokenRequest(
                     role.text(),
                     ttl.toSeconds(),
@@ -160,31 +159,33 @@ final class TokenCommand {
                     ephemeral,
                     notBefore,
                     needsApproval ? true : null,
-                    away);
-            JsonNode token = managers.call("POST", "/v1/tokens", body);
-            printer.print(token, () -> text(token));
+                    graceSeconds);
+            JsonNode token = client.call("POST", "/v1/tokens", body);
+            printer.print(token, () -> format(token));
             return 0;
         }
 
-        private static String text(JsonNode token) {
+        private static String format(JsonNode token) {
             int uses = token.path("uses").asInt();
-            boolean early = Instant.parse(token.path("notBefore").asString()).isAfter(Instant.now());
-            String whom = Cells.role(token);
-            boolean device = whom.equals("device");
-            String join = token.path("joinCommand").asString();
-            String number =
-                    uses == 0 ? "any number of " + whom + "s" : uses == 1 ? "one " + whom : uses + " " + whom + "s";
-            return "Token " + token.path("id").asString() + " admits " + number + " until "
+            boolean notYetValid =
+                    Instant.parse(token.path("notBefore").asString()).isAfter(Instant.now());
+            String roleName = TableCells.role(token);
+            boolean device = roleName.equals("device");
+            String joinCommand = token.path("joinCommand").asString();
+            String quantity = uses == 0
+                    ? "any number of " + roleName + "s"
+                    : uses == 1 ? "one " + roleName : uses + " " + roleName + "s";
+            return "Token " + token.path("id").asString() + " admits " + quantity + " until "
                     + token.path("expires").asString()
-                    + (early ? ", from " + token.path("notBefore").asString() + " on" : "")
+                    + (notYetValid ? ", from " + token.path("notBefore").asString() + " on" : "")
                     + ".\n"
                     + (token.path("needsApproval").asBoolean()
                             ? "Each node waits until an operator runs: fabric node approve NODE\n"
                             : "")
-                    + (device ? "Open on the device" : "Run on the machine") + " that shall join:\n\n    " + join
+                    + (device ? "Open on the device" : "Run on the machine") + " that shall join:\n\n    " + joinCommand
                     + "\n\n"
-                    + (device && Terminal.out()
-                            ? QrImage.of(join).map(QrImage::text).orElse("")
+                    + (device && Terminal.isStdoutTty()
+                            ? QrImage.of(joinCommand).map(QrImage::text).orElse("")
                             : "");
         }
     }
@@ -195,10 +196,10 @@ final class TokenCommand {
             description = "List the join tokens, without what admits.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric token list", "  fabric token list -o wide"})
-    static final class ListTokens extends Inquiry {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode tokens = managers.list("/v1/tokens");
+            JsonNode tokens = client.list("/v1/tokens");
             printer.print(tokens, () -> table(tokens, printer.isWide()));
             return 0;
         }
@@ -209,14 +210,14 @@ final class TokenCommand {
             description = "Show one token and which nodes joined with it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric token show t-0123456789abc")
-    static final class Show extends Inquiry {
+    static final class ShowCommand extends ApiCommand {
         @Parameters(paramLabel = "ID", description = "The token's id.")
         private String id = "";
 
         @Override
         public Integer call() throws IOException {
-            JsonNode token = managers.call("GET", "/v1/tokens/" + encode(id), null);
-            printer.print(token, () -> Yaml.of(token));
+            JsonNode token = client.call("GET", "/v1/tokens/" + encode(id), null);
+            printer.print(token, () -> YamlCodec.format(token));
             return 0;
         }
     }
@@ -226,7 +227,7 @@ final class TokenCommand {
             description = "Make a token admit nobody any more.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric token revoke t-0123456789abc --cascade")
-    static final class Revoke extends Inquiry {
+    static final class RevokeCommand extends ApiCommand {
         @Parameters(paramLabel = "ID", description = "The token's id.")
         private String id = "";
 
@@ -234,14 +235,14 @@ final class TokenCommand {
         private boolean cascade;
 
         @Mixin
-        private Confirmation confirmation = new Confirmation();
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
         public Integer call() throws IOException {
             if (cascade) {
                 confirmation.require("Revoke token " + id + ", and cut off all nodes that joined with it?");
             }
-            JsonNode token = managers.call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null);
+            JsonNode token = client.call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null);
             printer.print(
                     token,
                     () -> "Token " + token.path("id").asString() + " is revoked"
@@ -250,31 +251,31 @@ final class TokenCommand {
         }
     }
 
-    /** The additional columns of a wide table. */
-    private static final List<String> MORE = List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL");
+    private static final List<String> WIDE_COLUMNS =
+            List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL");
 
     static String table(JsonNode tokens, boolean wide) {
         Instant now = Instant.now();
         List<String> header = new ArrayList<>(List.of("ID", "ROLE", "STATE", "USES", "EXPIRES", "TAGS", "NODES"));
         if (wide) {
-            header.addAll(MORE);
+            header.addAll(WIDE_COLUMNS);
         }
         TextTable table = TextTable.of(header);
         for (JsonNode token : tokens) {
             int uses = token.path("uses").asInt();
             List<Object> row = new ArrayList<>(List.of(
                     token.path("id").asString(),
-                    Cells.role(token),
+                    TableCells.role(token),
                     token.path("state").asString(),
                     token.path("used").asInt() + "/" + (uses == 0 ? "unlimited" : uses),
-                    HumanTime.relative(token.path("expires").asString(), now),
-                    Cells.joined(token.path("tags")),
+                    TimeFormat.formatRelative(token.path("expires").asString(), now),
+                    TableCells.join(token.path("tags")),
                     token.path("nodes").size()));
             if (wide) {
                 row.addAll(List.of(
-                        HumanTime.relative(token.path("created").asString(""), now),
-                        HumanTime.relative(token.path("notBefore").asString(""), now),
-                        Cells.text(token, "address"),
+                        TimeFormat.formatRelative(token.path("created").asString(""), now),
+                        TimeFormat.formatRelative(token.path("notBefore").asString(""), now),
+                        TableCells.text(token, "address"),
                         token.path("ephemeral").asBoolean() ? "yes" : "no",
                         token.path("needsApproval").asBoolean() ? "needed" : "no"));
             }

@@ -1,4 +1,4 @@
-/** The fabric command. */
+/** The {@code fabric} command-line interface. */
 @NullMarked
 package io.wgfabric.javalin.cli;
 

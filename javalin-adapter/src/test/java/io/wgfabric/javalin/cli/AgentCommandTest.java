@@ -18,33 +18,33 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
-/** Tests that an agent's command reads a plain line as picocli does, and leaves all other lines to picocli. */
+/** Tests that the fast parser for agent commands agrees with picocli and falls back to it for anything else. */
 final class AgentCommandTest {
-    private static final Pattern VARIABLE = Pattern.compile("\\$\\{env:(\\w+)");
+    private static final Pattern ENV_REFERENCE = Pattern.compile("\\$\\{env:(\\w+)");
 
-    private static AgentCommand fresh(String command) {
-        return command.equals("join") ? new AgentCommand.JoinMesh() : new AgentCommand.Run();
+    private static AgentCommand newCommand(String command) {
+        return command.equals("join") ? new AgentCommand.JoinCommand() : new AgentCommand.RunCommand();
     }
 
-    private static Map<String, Object> byPicocli(List<String> words) throws IllegalAccessException {
-        AgentCommand command = fresh(words.get(0));
-        new CommandLine(command).parseArgs(words.stream().skip(1).toArray(String[]::new));
-        return values(command);
+    private static Map<String, Object> parseWithPicocli(List<String> args) throws IllegalAccessException {
+        AgentCommand command = newCommand(args.get(0));
+        new CommandLine(command).parseArgs(args.stream().skip(1).toArray(String[]::new));
+        return optionValues(command);
     }
 
-    private static Map<String, Object> plain(List<String> words, Map<String, String> environment)
+    private static Map<String, Object> parseFast(List<String> args, Map<String, String> environment)
             throws IllegalAccessException {
-        return values(
-                AgentCommand.of(words, environment).orElseThrow(() -> new AssertionError(words + " is not read")));
+        return optionValues(
+                AgentCommand.tryParse(args, environment).orElseThrow(() -> new AssertionError(args + " is not read")));
     }
 
-    private static Map<String, Object> values(Object command) throws IllegalAccessException {
+    private static Map<String, Object> optionValues(Object command) throws IllegalAccessException {
         Map<String, Object> values = new TreeMap<>();
         for (Class<?> type = command.getClass(); type != Object.class; type = type.getSuperclass()) {
             for (Field field : type.getDeclaredFields()) {
                 field.setAccessible(true);
                 if (field.isAnnotationPresent(Mixin.class)) {
-                    values.putAll(values(field.get(command)));
+                    values.putAll(optionValues(field.get(command)));
                 } else if (field.isAnnotationPresent(Option.class)) {
                     values.put(field.getAnnotation(Option.class).names()[0], field.get(command));
                 }
@@ -53,17 +53,17 @@ final class AgentCommandTest {
         return values;
     }
 
-    private static List<String> line(String command, String option, String... words) {
+    private static List<String> commandLine(String command, String option, String... args) {
         boolean lacksToken = command.equals("join") && !option.equals("--token");
-        return Stream.concat(lacksToken ? Stream.of(command, "--token", "abc") : Stream.of(command), Stream.of(words))
+        return Stream.concat(lacksToken ? Stream.of(command, "--token", "abc") : Stream.of(command), Stream.of(args))
                 .toList();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"join", "run"})
-    void everyOptionWithValueIsReadAsPicocliReadsIt_alsoFromTheEnvironment(String command) throws Exception {
+    void fastParserMatchesPicocliForOptionsAndEnvironment(String command) throws Exception {
         int variables = 0;
-        for (OptionSpec option : new CommandLine(fresh(command))
+        for (OptionSpec option : new CommandLine(newCommand(command))
                 .setInterpolateVariables(false)
                 .getCommandSpec()
                 .options()) {
@@ -72,14 +72,16 @@ final class AgentCommandTest {
             }
             String name = option.longestName();
             String value = option.type().isEnum() ? "json" : option.isMultiValue() ? "a=1,b:7," : "4711";
-            List<String> words = line(command, name, name, value);
-            assertEquals(byPicocli(words), plain(words, Map.of()));
-            assertEquals(byPicocli(words), plain(line(command, name, name + "=" + value), Map.of()));
-            Matcher variable = VARIABLE.matcher(String.valueOf(option.defaultValue()));
+            List<String> args = commandLine(command, name, name, value);
+            assertEquals(parseWithPicocli(args), parseFast(args, Map.of()));
+            assertEquals(parseWithPicocli(args), parseFast(commandLine(command, name, name + "=" + value), Map.of()));
+            Matcher variable = ENV_REFERENCE.matcher(String.valueOf(option.defaultValue()));
             if (variable.find()) {
                 variables++;
-                assertEquals(byPicocli(words), plain(line(command, name), Map.of(variable.group(1), value)));
-                assertEquals(byPicocli(words), plain(words, Map.of(variable.group(1), "text")));
+                assertEquals(
+                        parseWithPicocli(args),
+                        parseFast(commandLine(command, name), Map.of(variable.group(1), value)));
+                assertEquals(parseWithPicocli(args), parseFast(args, Map.of(variable.group(1), "text")));
             }
         }
         assertTrue(variables >= 3, variables + " variables");
@@ -103,7 +105,7 @@ final class AgentCommandTest {
                 "join --token abc --then-exit",
                 "join --token abc --wireguard-port high"
             })
-    void anyOtherLineIsLeftToPicocli(String line) {
-        assertEquals(Optional.empty(), AgentCommand.of(List.of(line.split(" ", -1)), Map.of()));
+    void unsupportedArgumentsFallBackToPicocli(String line) {
+        assertEquals(Optional.empty(), AgentCommand.tryParse(List.of(line.split(" ", -1)), Map.of()));
     }
 }

@@ -35,9 +35,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Applies the example of docs/APPLY.md, and files that differ from it, to real managers. */
+/** Tests {@code fabric apply} against real managers, using the example in docs/APPLY.md and variations of it. */
 class ApplyCommandTest {
-    private static final String UNCHANGED = "Nothing is to be changed.\n";
+    private static final String NO_CHANGES = "Nothing is to be changed.\n";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -49,50 +49,50 @@ class ApplyCommandTest {
     private String example = "";
 
     @BeforeEach
-    void prepare() throws IOException {
+    void setUp() throws IOException {
         clusters = new TestCluster(root);
         example = Files.readString(Path.of("../docs/APPLY.md")).split("```(yaml)?\n", -1)[1];
     }
 
     @AfterEach
-    void stop() {
+    void tearDown() {
         clusters.close();
     }
 
-    private FabricServer found(String name) throws IOException {
+    private FabricServer bootstrap(String name) throws IOException {
         FabricServer manager = clusters.init(name);
         await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
         return manager;
     }
 
-    private String run(FabricServer manager, int exit, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of(
+    private String run(FabricServer manager, int expectedExit, String... arguments) {
+        List<String> args = new ArrayList<>(List.of(arguments));
+        args.addAll(List.of(
                 "--data", clusters.dataDirectory(manager.settings().name()).toString()));
-        Run run = Run.of(all.toArray(String[]::new));
-        assertEquals(exit, run.exit(), run::toString);
-        return run.out() + run.err();
+        CommandResult result = CommandResult.execute(args.toArray(String[]::new));
+        assertEquals(expectedExit, result.exitCode(), result::toString);
+        return result.out() + result.err();
     }
 
-    private String file(String text) throws IOException {
+    private String writeConfig(String text) throws IOException {
         return Files.writeString(root.resolve("fabric.yaml"), text).toString();
     }
 
-    private String apply(FabricServer manager, int exit, String text) throws IOException {
+    private String apply(FabricServer manager, int expectedExit, String text) throws IOException {
         return run(
                 manager,
-                exit,
+                expectedExit,
                 "apply",
-                file(text),
+                writeConfig(text),
                 "--secrets",
-                secrets(manager).toString());
+                secretsDir(manager).toString());
     }
 
-    private Path secrets(FabricServer manager) {
+    private Path secretsDir(FabricServer manager) {
         return root.resolve("secrets-" + manager.settings().name());
     }
 
-    private void join(FabricServer manager, String name, String token, String... offered) throws IOException {
+    private void join(FabricServer manager, String name, String token, String... advertised) throws IOException {
         NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
         JoinClient.join(
                 store,
@@ -103,15 +103,15 @@ class ApplyCommandTest {
                         "PUT",
                         "/v1/nodes/" + name + "/offered-routes",
                         new ApiRequests.SetRoutesRequest(
-                                Stream.of(offered).map(Prefix::parse).toList()),
+                                Stream.of(advertised).map(Prefix::parse).toList()),
                         String.class);
     }
 
-    /** Applies a file, lets the example's nodes join with the token that it made, and applies it again. */
-    private void build(FabricServer manager, String text) throws IOException {
-        String first = apply(manager, 0, text);
-        assertTrue(first.contains("! node gw-1 has not joined yet\n"), first);
-        String token = Files.readString(secrets(manager)
+    /** Applies a file, joins the example's nodes with the token that it created, and applies it again. */
+    private void provision(FabricServer manager, String text) throws IOException {
+        String output = apply(manager, 0, text);
+        assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);
+        String token = Files.readString(secretsDir(manager)
                         .resolve(manager.fabric()
                                         .view()
                                         .tokens()
@@ -119,44 +119,45 @@ class ApplyCommandTest {
                                         .next()
                                         .id() + ".token"))
                 .strip();
-        assertFalse(first.contains(token));
+        assertFalse(output.contains(token));
         join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
         join(manager, "db-1", token, "192.168.7.0/24");
         apply(manager, 0, text);
     }
 
     @Test
-    void secondTimeChangesNothing_andTheExportMakesTheSameClusterAnew() throws IOException {
-        FabricServer first = found("m1");
+    void applyIsIdempotentAndExportRoundTrips() throws IOException {
+        FabricServer first = bootstrap("m1");
         Revision before = first.fabric().view().revision();
-        assertTrue(run(first, 0, "apply", file(example), "--plan").endsWith("planned; nothing was changed.\n"));
+        assertTrue(run(first, 0, "apply", writeConfig(example), "--plan").endsWith("planned; nothing was changed.\n"));
         assertEquals(before, first.fabric().view().revision());
 
-        build(first, example);
+        provision(first, example);
         Revision after = first.fabric().view().revision();
-        assertEquals(UNCHANGED, apply(first, 0, example));
+        assertEquals(NO_CHANGES, apply(first, 0, example));
         String exported = run(first, 0, "export");
-        assertEquals(UNCHANGED, apply(first, 0, exported));
+        assertEquals(NO_CHANGES, apply(first, 0, exported));
         assertEquals(after, first.fabric().view().revision());
-        assertEquals(ClusterFile.read(Path.of(file(example))), ClusterFile.read(Path.of(file(exported))));
+        assertEquals(
+                ClusterConfig.read(Path.of(writeConfig(example))), ClusterConfig.read(Path.of(writeConfig(exported))));
         assertEquals(
                 0,
-                Run.of(
+                CommandResult.execute(
                                 "status",
                                 "--context",
-                                secrets(first).resolve("grafana.json").toString())
-                        .exit());
+                                secretsDir(first).resolve("grafana.json").toString())
+                        .exitCode());
 
-        FabricServer second = found("other");
-        build(second, exported);
+        FabricServer second = bootstrap("other");
+        provision(second, exported);
         assertEquals(exported, run(second, 0, "export"));
     }
 
     @Test
-    void sectionIsWhole_andWhatIsLeftOutStays() throws IOException {
-        FabricServer manager = found("m1");
-        build(manager, example);
-        String less = """
+    void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
+        FabricServer manager = bootstrap("m1");
+        provision(manager, example);
+        String reduced = """
                 reservations: {}
                 nodes: {db-1: {routes: [192.168.7.0/24]}, gw-1: {}}
                 dns: {domain: fabric.internal, records: {db: [10.0.0.98]}}
@@ -166,10 +167,10 @@ class ApplyCommandTest {
                 signIn: none
                 """;
 
-        String plan = apply(manager, 0, less);
+        String plan = apply(manager, 0, reduced);
 
         assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
-        assertEquals(UNCHANGED, apply(manager, 0, less));
+        assertEquals(NO_CHANGES, apply(manager, 0, reduced));
         FabricView view = manager.fabric().view();
         Cluster cluster = view.cluster().orElseThrow();
         assertEquals(
@@ -183,11 +184,11 @@ class ApplyCommandTest {
     }
 
     @Test
-    void wrongFileGetsOneLine_andChangesNothing() throws IOException {
-        FabricServer manager = found("m1");
+    void invalidFileFailsWithoutChanges() throws IOException {
+        FabricServer manager = bootstrap("m1");
         Revision before = manager.fabric().view().revision();
         String pool = "pools: [10.9.0.0/16]\n";
-        Map<String, String> mistakes = Map.of(
+        Map<String, String> invalidConfigs = Map.of(
                 "policy:", "[\"policy\"] has no value",
                 "tokns: []", "tokns",
                 "pools: []", "line 2",
@@ -195,15 +196,15 @@ class ApplyCommandTest {
                 "mesh: {}", "[\"mesh\"]",
                 "operators: {bob: viewer}", "must be an admin",
                 "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "an issuer is a URL");
-        for (Map.Entry<String, String> mistake : mistakes.entrySet()) {
-            String said = apply(manager, 2, pool + mistake.getKey());
-            assertTrue(said.contains(mistake.getValue()) && said.lines().count() == 1, said);
+        for (Map.Entry<String, String> invalid : invalidConfigs.entrySet()) {
+            String output = apply(manager, 2, pool + invalid.getKey());
+            assertTrue(output.contains(invalid.getValue()) && output.lines().count() == 1, output);
         }
         assertTrue(apply(manager, 1, pool + "operators: {bob: admin}").contains("would revoke admin"));
         assertTrue(apply(manager, 1, pool + "policy: {rules: [], tests: [{from: '*', to: '*', allow: [icmp]}]}")
                 .contains("test 1 fails"));
-        assertTrue(
-                run(manager, 2, "apply", file(pool + "tokens: [{role: peer}]")).contains("--secrets DIR"));
+        assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
+                .contains("--secrets DIR"));
         assertEquals(before, manager.fabric().view().revision());
     }
 }

@@ -10,9 +10,9 @@ import java.lang.reflect.Method;
 import org.junit.jupiter.api.Test;
 
 class CommandChannelTest {
-    /** Defines a class without a location, as Java 25 does from an archive of classes whose jars were moved. */
-    private static final class Moved extends ClassLoader {
-        Moved() {
+    /** Defines a class without a code location, as Java 25 does for a CDS archive whose JARs were moved. */
+    private static final class LocationlessClassLoader extends ClassLoader {
+        LocationlessClassLoader() {
             super(CommandChannel.class.getClassLoader());
         }
 
@@ -25,10 +25,11 @@ class CommandChannelTest {
     }
 
     @Test
-    void buildThatWasMovedIsKnownByItsVersion() throws Exception {
-        Method build = new Moved().define(CommandChannel.class).getDeclaredMethod("build");
-        build.setAccessible(true);
+    void buildIdFallsBackToVersionWithoutCodeLocation() throws Exception {
+        Method buildId =
+                new LocationlessClassLoader().define(CommandChannel.class).getDeclaredMethod("build");
+        buildId.setAccessible(true);
 
-        assertEquals(BuildVersion.text(), build.invoke(null));
+        assertEquals(BuildVersion.text(), buildId.invoke(null));
     }
 }

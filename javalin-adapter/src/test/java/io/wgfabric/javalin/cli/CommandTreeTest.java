@@ -10,49 +10,50 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** The part of the tree that is built for a command line does what the whole tree does. */
+/** Tests that the partial command tree built for one command line behaves like the full tree. */
 class CommandTreeTest {
 
     private static void collect(CommandLine command, List<String> path, List<List<String>> paths) {
         paths.add(path);
-        command.getSubcommands().forEach((name, child) -> collect(child, with(path, name), paths));
+        command.getSubcommands().forEach((name, child) -> collect(child, append(path, name), paths));
     }
 
-    private static List<String> with(List<String> path, String word) {
-        List<String> longer = new ArrayList<>(path);
-        longer.add(word);
-        return longer;
+    private static List<String> append(List<String> path, String word) {
+        List<String> extended = new ArrayList<>(path);
+        extended.add(word);
+        return extended;
     }
 
-    private static Run run(CommandLine line, String... words) {
+    private static CommandResult run(CommandLine commandLine, String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit = line.setOut(new PrintWriter(out, true))
+        int exit = commandLine
+                .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
-                .execute(words);
-        return new Run(exit, out.toString(), err.toString());
+                .execute(args);
+        return new CommandResult(exit, out.toString(), err.toString());
     }
 
     @Test
-    void helpAndSuggestionsAreThoseOfTheWholeTree() {
-        CommandLine whole = FabricCommand.commandLine();
+    void partialTreeGivesSameHelpAndSuggestions() {
+        CommandLine fullTree = FabricCommand.commandLine();
         List<List<String>> paths = new ArrayList<>();
-        collect(whole, List.of(), paths);
-        List<List<String>> typed = new ArrayList<>(List.of(
+        collect(fullTree, List.of(), paths);
+        List<List<String>> invocations = new ArrayList<>(List.of(
                 List.of("tokn"),
                 List.of("node", "lst"),
                 List.of("--verbose", "node", "list", "--help"),
                 List.of("--help", "node")));
-        paths.forEach(path -> typed.add(with(path, "--help")));
+        paths.forEach(path -> invocations.add(append(path, "--help")));
 
-        for (List<String> line : typed) {
-            String[] words = line.toArray(String[]::new);
-            assertEquals(run(whole, words), run(FabricCommand.commandLine(words), words), line.toString());
+        for (List<String> invocation : invocations) {
+            String[] args = invocation.toArray(String[]::new);
+            assertEquals(run(fullTree, args), run(FabricCommand.commandLine(args), args), invocation.toString());
         }
     }
 
     @Test
-    void anAgentKeepsNoOtherCommand() {
+    void loadsOnlyInvokedSubcommand() {
         CommandLine root = FabricCommand.commandLine("peer", "run", "--data", "status");
 
         assertEquals(Set.of("peer"), root.getSubcommands().keySet());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.parallel.Resources;
 
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
 class ContextCommandTest {
-    private static final String HOME = "fabric.home";
+    private static final String HOME_PROPERTY = "fabric.home";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -32,111 +32,121 @@ class ContextCommandTest {
     private Path home;
 
     @SuppressWarnings("NullAway.Init")
-    private static TestCluster berlin;
+    private static TestCluster clusters;
 
     @SuppressWarnings("NullAway.Init")
-    private static FabricServer inBerlin;
+    private static FabricServer berlinManager;
 
     @SuppressWarnings("NullAway.Init")
-    private static FabricServer inParis;
+    private static FabricServer parisManager;
 
     @BeforeAll
     static void start() throws Exception {
-        berlin = new TestCluster(root);
-        inBerlin = berlin.init("b1");
-        inParis = berlin.init("p1");
+        clusters = new TestCluster(root);
+        berlinManager = clusters.init("b1");
+        parisManager = clusters.init("p1");
     }
 
     @AfterAll
     static void stop() {
-        berlin.close();
+        clusters.close();
     }
 
     @BeforeEach
-    void enter() {
-        System.setProperty(HOME, home.resolve("fabric").toString());
+    void setHome() {
+        System.setProperty(HOME_PROPERTY, home.resolve("fabric").toString());
     }
 
     @AfterEach
-    void leave() {
-        System.clearProperty(HOME);
+    void clearHome() {
+        System.clearProperty(HOME_PROPERTY);
     }
 
-    private static String file(String manager) {
+    private static String credentialFile(String manager) {
         return root.resolve(manager).resolve("operator.json").toString();
     }
 
-    private static Run ok(String... arguments) {
-        Run run = Run.of(arguments);
-        assertEquals(0, run.exit(), run.err());
-        return run;
+    private static CommandResult runSuccessfully(String... arguments) {
+        CommandResult result = CommandResult.execute(arguments);
+        assertEquals(0, result.exitCode(), result.err());
+        return result;
     }
 
-    private static String asked(String... more) {
-        String[] arguments = new String[more.length + 3];
+    private static String respondingManagerId(String... extraArguments) {
+        String[] arguments = new String[extraArguments.length + 3];
         System.arraycopy(new String[] {"status", "-o", "json"}, 0, arguments, 0, 3);
-        System.arraycopy(more, 0, arguments, 3, more.length);
-        return Json.mapper().readTree(ok(arguments).out()).at("/manager/id").asString();
+        System.arraycopy(extraArguments, 0, arguments, 3, extraArguments.length);
+        return Json.mapper()
+                .readTree(runSuccessfully(arguments).out())
+                .at("/manager/id")
+                .asString();
     }
 
     @Test
-    void clusterThatIsUsedIsTheOneThatIsAsked() {
-        ok("context", "add", "berlin", "--file", file("b1"));
-        assertTrue(ok("context", "add", "paris", "--file", file("p1")).out().contains("fabric context use paris"));
+    void commandsTargetCurrentContext() {
+        runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
+        assertTrue(runSuccessfully("context", "add", "paris", "--file", credentialFile("p1"))
+                .out()
+                .contains("fabric context use paris"));
 
-        assertEquals(inBerlin.self().id().text(), asked());
-        ok("context", "use", "paris");
-        assertEquals(inParis.self().id().text(), asked());
+        assertEquals(berlinManager.self().id().text(), respondingManagerId());
+        runSuccessfully("context", "use", "paris");
+        assertEquals(parisManager.self().id().text(), respondingManagerId());
         assertTrue(
-                ok("context", "list").out().contains("*      paris"),
-                ok("context", "list").out());
+                runSuccessfully("context", "list").out().contains("*      paris"),
+                runSuccessfully("context", "list").out());
     }
 
     @Test
-    void whatIsNamedWinsOverWhatIsUsed() {
-        ok("context", "add", "paris", "--file", file("p1"));
-        ok("context", "add", "berlin", "--file", file("b1"));
+    void explicitOptionOverridesCurrentContext() {
+        runSuccessfully("context", "add", "paris", "--file", credentialFile("p1"));
+        runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        assertEquals(inBerlin.self().id().text(), asked("--context", file("b1")));
-        assertEquals(inBerlin.self().id().text(), asked("--context", "berlin"));
+        assertEquals(berlinManager.self().id().text(), respondingManagerId("--context", credentialFile("b1")));
+        assertEquals(berlinManager.self().id().text(), respondingManagerId("--context", "berlin"));
         assertEquals(
-                inBerlin.self().id().text(), asked("--data", root.resolve("b1").toString()));
-        assertEquals(inParis.self().id().text(), asked());
+                berlinManager.self().id().text(),
+                respondingManagerId("--data", root.resolve("b1").toString()));
+        assertEquals(parisManager.self().id().text(), respondingManagerId());
     }
 
     @Test
-    void filesAreForTheirOwnerAlone() throws Exception {
-        ok("context", "add", "berlin", "--file", file("b1"));
+    void storesCredentialsWithOwnerOnlyPermissions() throws Exception {
+        runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        Path kept = home.resolve("fabric/contexts/berlin.json");
-        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(kept)));
-        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(kept.getParent())));
-        assertFalse(ok("context", "list", "-o", "json").out().contains("wgfop."), "no credential is listed");
+        Path stored = home.resolve("fabric/contexts/berlin.json");
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(stored)));
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(stored.getParent())));
+        assertFalse(
+                runSuccessfully("context", "list", "-o", "json").out().contains("wgfop."), "no credential is listed");
     }
 
     @Test
-    void removedContextIsErasedAndNotUsedAnyMore() {
-        ok("context", "add", "berlin", "--file", file("b1"));
+    void removeDeletesContext() {
+        runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        ok("context", "remove", "berlin");
+        runSuccessfully("context", "remove", "berlin");
 
         assertFalse(Files.exists(home.resolve("fabric/contexts/berlin.json")));
-        assertEquals("[ ]\n", ok("context", "list", "-o", "json").out());
-        assertEquals(1, Run.of("context", "use", "berlin").exit());
+        assertEquals("[ ]\n", runSuccessfully("context", "list", "-o", "json").out());
+        assertEquals(1, CommandResult.execute("context", "use", "berlin").exitCode());
     }
 
     @Test
-    void refusalsSayWhatToDo() throws Exception {
-        ok("context", "add", "berlin", "--file", file("b1"));
+    void errorsSuggestNextStep() throws Exception {
+        runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        assertTrue(Run.of("context", "add", "berlin", "--file", file("p1"))
+        assertTrue(CommandResult.execute("context", "add", "berlin", "--file", credentialFile("p1"))
                 .err()
                 .contains("'fabric context remove berlin'"));
-        assertEquals(2, Run.of("context", "add", "../up", "--file", file("b1")).exit());
-        Path damaged = Files.writeString(home.resolve("damaged.json"), "{");
-        assertTrue(Run.of("context", "add", "x", "--file", damaged.toString())
+        assertEquals(
+                2,
+                CommandResult.execute("context", "add", "../up", "--file", credentialFile("b1"))
+                        .exitCode());
+        Path corrupt = Files.writeString(home.resolve("damaged.json"), "{");
+        assertTrue(CommandResult.execute("context", "add", "x", "--file", corrupt.toString())
                 .err()
                 .contains("damaged"));
-        assertTrue(Run.of("context", "use", "nowhere").err().contains("'fabric context list' shows"));
+        assertTrue(CommandResult.execute("context", "use", "nowhere").err().contains("'fabric context list' shows"));
     }
 }

@@ -20,48 +20,48 @@ class DoctorCommandTest {
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private Run run(String... more) {
-        String[] all = new String[more.length + 3];
-        all[0] = "doctor";
-        all[1] = "--data";
-        all[2] = root.resolve("m1").toString();
-        System.arraycopy(more, 0, all, 3, more.length);
-        return Run.of(all);
+    private CommandResult run(String... extraArguments) {
+        String[] args = new String[extraArguments.length + 3];
+        args[0] = "doctor";
+        args[1] = "--data";
+        args[2] = root.resolve("m1").toString();
+        System.arraycopy(extraArguments, 0, args, 3, extraArguments.length);
+        return CommandResult.execute(args);
     }
 
     @Test
-    void exitStatusSaysWhetherSomethingFailed() throws Exception {
+    void exitsNonZeroOnlyWhenCheckFails() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             cluster.init("m1");
 
-            Run healthy = run();
-            assertEquals(0, healthy.exit(), healthy.out());
+            CommandResult healthy = run();
+            assertEquals(0, healthy.exitCode(), healthy.out());
             assertTrue(healthy.out().endsWith("Nothing is wrong.\n"), healthy.out());
 
             Path key = root.resolve("m1/sealing.key");
             Files.setPosixFilePermissions(root.resolve("m1"), PosixFilePermissions.fromString("rwxr-xr-x"));
-            Run warned = run();
-            assertEquals(0, warned.exit(), "a warning is no failure");
+            CommandResult warned = run();
+            assertEquals(0, warned.exitCode(), "a warning is no failure");
             assertTrue(warned.out().endsWith("0 failed, 1 to look at.\n"), warned.out());
 
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw----r--"));
-            Run failed = run("-o", "json");
-            assertEquals(1, failed.exit());
+            CommandResult failed = run("-o", "json");
+            assertEquals(1, failed.exitCode());
             JsonNode row = Json.mapper()
                     .readTree(failed.out())
                     .valueStream()
-                    .filter(each -> each.path("result").asString().equals("failed"))
+                    .filter(finding -> finding.path("result").asString().equals("failed"))
                     .findFirst()
                     .orElseThrow();
             assertEquals("rights", row.path("check").asString());
             assertEquals("others may read " + key, row.path("found").asString());
             assertEquals("chmod 600 " + key, row.path("mend").asString());
-            assertEquals(2, run("--no-such-option").exit());
+            assertEquals(2, run("--no-such-option").exitCode());
         }
     }
 
     @Test
-    void tableFitsIntoEightyColumns_andBeginsWithWhatFailed() {
+    void tableFitsEightyColumnsAndListsFailuresFirst() {
         List<Finding> findings = List.of(
                 new Finding("certificate", Result.OK, "valid until 2026-03-08T00:00:00Z", ""),
                 new Finding(
@@ -70,7 +70,7 @@ class DoctorCommandTest {
                         "m1 has " + "a".repeat(200),
                         "replace it ".repeat(20).strip()));
 
-        String text = DoctorCommand.text(findings);
+        String text = DoctorCommand.format(findings);
 
         assertTrue(text.lines().allMatch(line -> line.length() <= 80), text);
         assertTrue(text.startsWith("CHECK         RESULT   WHAT TO DO\nstate         FAILED   m1 has"), text);

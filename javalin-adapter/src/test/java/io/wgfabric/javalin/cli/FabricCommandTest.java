@@ -56,13 +56,13 @@ class FabricCommandTest {
         cluster.close();
     }
 
-    private record Result(int exit, String out, String err) {
+    private record ExecutionResult(int exit, String out, String err) {
         JsonNode json() {
             return Json.mapper().readTree(out);
         }
 
-        /** Asserts that the command printed its error in one line, and returns that line. */
-        String oneLine() {
+        /** Asserts that the command printed a single-line error, and returns it. */
+        String errorLine() {
             assertEquals(1, err.lines().count(), err);
             assertTrue(err.startsWith("fabric: "), err);
             assertFalse(err.contains("Exception"), err);
@@ -70,37 +70,37 @@ class FabricCommandTest {
         }
     }
 
-    private static Result run(String... arguments) {
+    private static ExecutionResult run(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine line = FabricCommand.commandLine(arguments);
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        int exit = line.execute(arguments);
-        return new Result(exit, out.toString(), err.toString());
+        CommandLine commandLine = FabricCommand.commandLine(arguments);
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        int exit = commandLine.execute(arguments);
+        return new ExecutionResult(exit, out.toString(), err.toString());
     }
 
     /** Runs a command with the admin's credential. */
-    private static Result asAdmin(String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.add("--context");
-        all.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
-        return run(all.toArray(String[]::new));
+    private static ExecutionResult asAdmin(String... arguments) {
+        List<String> args = new ArrayList<>(List.of(arguments));
+        args.add("--context");
+        args.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
+        return run(args.toArray(String[]::new));
     }
 
     @Test
-    void versionAndHelpAreThere() {
+    void printsVersionAndHelp() {
         assertTrue(run("--version").out().startsWith("fabric "));
         assertEquals(0, run("--help").exit());
         assertTrue(run("token", "create", "--help").out().contains("fabric token create --role manager"));
     }
 
     @Test
-    void subcommandThatIsAskedForIsReadAlone() {
+    void loadsOnlyRequestedSubcommand() {
         Set<String> all = FabricCommand.commandLine().getSubcommands().keySet();
         for (String name : all) {
-            Set<String> read =
+            Set<String> loaded =
                     FabricCommand.commandLine(name, "--help").getSubcommands().keySet();
-            assertEquals(Set.of(name), read);
+            assertEquals(Set.of(name), loaded);
         }
         assertEquals(all, FabricCommand.commandLine("--help").getSubcommands().keySet());
     }
@@ -120,66 +120,67 @@ class FabricCommandTest {
                 "server init --pool nonsense",
                 "node quarantine m1"
             })
-    void wrongUsageIsOneLineAndStatus2(String arguments) {
-        Result result = run(arguments.isEmpty() ? new String[0] : arguments.split(" ", -1));
+    void usageErrorPrintsOneLineAndExitsWith2(String arguments) {
+        ExecutionResult result = run(arguments.isEmpty() ? new String[0] : arguments.split(" ", -1));
 
         assertEquals(2, result.exit(), result.err());
-        assertTrue(result.oneLine().contains("--help"));
+        assertTrue(result.errorLine().contains("--help"));
     }
 
     @Test
-    void backupIsWrittenOnceForTheOwnerAloneAndVerifies() throws Exception {
+    void backupIsPrivateVerifiableAndNeverOverwritten() throws Exception {
         Path file = root.resolve("fabric.backup");
-        Result made = asAdmin("backup", file.toString());
+        ExecutionResult backup = asAdmin("backup", file.toString());
 
-        assertEquals(0, made.exit(), made.err());
+        assertEquals(0, backup.exit(), backup.err());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-        assertTrue(made.out().contains("sealing.key"), made.out());
+        assertTrue(backup.out().contains("sealing.key"), backup.out());
         String key = cluster.dataDirectory("m1").resolve("sealing.key").toString();
-        Result checked = run("restore", file.toString(), "--backup-key", key, "--check");
+        ExecutionResult checked = run("restore", file.toString(), "--backup-key", key, "--check");
         assertEquals(0, checked.exit(), checked.err());
         assertTrue(checked.out().contains("The backup is whole: cluster "), checked.out());
-        assertTrue(asAdmin("backup", file.toString()).oneLine().contains("exists already"));
+        assertTrue(asAdmin("backup", file.toString()).errorLine().contains("exists already"));
         Files.write(file, new byte[] {1, 2, 3});
-        Result damaged = run("restore", file.toString(), "--backup-key", key);
-        assertEquals(1, damaged.exit());
-        assertTrue(damaged.oneLine().contains("no backup"));
+        ExecutionResult corrupt = run("restore", file.toString(), "--backup-key", key);
+        assertEquals(1, corrupt.exit());
+        assertTrue(corrupt.errorLine().contains("no backup"));
     }
 
     @Test
-    void agentTakesAManagerToAskFirst() {
-        String nowhere = root.resolve("nowhere").toString();
+    void peerRunAcceptsManagerOption() {
+        String missingDir = root.resolve("nowhere").toString();
 
-        assertTrue(run("peer", "run", "--data", nowhere).oneLine().contains("no node has joined"));
-        Result named = run("peer", "run", "--data", nowhere, "--manager", "m9.example.net,192.0.2.1:7000");
-        assertTrue(named.oneLine().contains("no node has joined"));
+        assertTrue(run("peer", "run", "--data", missingDir).errorLine().contains("no node has joined"));
+        ExecutionResult withManager =
+                run("peer", "run", "--data", missingDir, "--manager", "m9.example.net,192.0.2.1:7000");
+        assertTrue(withManager.errorLine().contains("no node has joined"));
     }
 
     @Test
-    void managerThatRunsIsNotRecovered() {
-        Result refused =
+    void recoverRejectsRunningManager() {
+        ExecutionResult rejected =
                 run("server", "recover", "--data", cluster.dataDirectory("m1").toString(), "--yes");
 
-        assertEquals(1, refused.exit());
-        assertTrue(refused.oneLine().contains("in use by a manager that runs"));
+        assertEquals(1, rejected.exit());
+        assertTrue(rejected.errorLine().contains("in use by a manager that runs"));
     }
 
     @Test
-    void recoveryIsDescribedFirstAndDoneWithYes() throws Exception {
+    void recoverIsDryRunWithoutYes() throws Exception {
         cluster.init("alone").close();
         String data = cluster.dataDirectory("alone").toString();
 
-        Result described = run("server", "recover", "--data", data);
-        Result done = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
+        ExecutionResult dryRun = run("server", "recover", "--data", data);
+        ExecutionResult confirmed = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
 
-        assertEquals(0, described.exit());
-        assertTrue(described.out().contains("Nothing was changed."), described.out());
-        assertEquals(0, done.exit(), done.err());
-        assertTrue(done.out().contains("fabric server run --data " + data), done.out());
+        assertEquals(0, dryRun.exit());
+        assertTrue(dryRun.out().contains("Nothing was changed."), dryRun.out());
+        assertEquals(0, confirmed.exit(), confirmed.err());
+        assertTrue(confirmed.out().contains("fabric server run --data " + data), confirmed.out());
     }
 
     @Test
-    void managerIsErasedOnlyWithYes_andNotWhileItRuns() throws Exception {
+    void eraseRequiresYesAndStoppedManager() throws Exception {
         Path data = cluster.dataDirectory("erased");
         FabricServer manager = cluster.init("erased");
         assertEquals(
@@ -195,8 +196,9 @@ class FabricCommandTest {
     }
 
     @Test
-    void tokenLivesFromCreateToRevoke() {
-        Result created = asAdmin("token", "create", "--role", "peer", "--ttl", "30m", "--tag", "a", "-o", "json");
+    void createsListsAndRevokesToken() {
+        ExecutionResult created =
+                asAdmin("token", "create", "--role", "peer", "--ttl", "30m", "--tag", "a", "-o", "json");
         assertEquals(0, created.exit(), created.err());
         String id = created.json().path("id").asString();
 
@@ -208,14 +210,14 @@ class FabricCommandTest {
     }
 
     @Test
-    void createPrintsTheLineToRun() {
-        Result created = asAdmin("token", "create", "--role", "mgmt");
+    void tokenCreatePrintsJoinCommand() {
+        ExecutionResult created = asAdmin("token", "create", "--role", "mgmt");
 
         assertTrue(created.out().contains("    fabric server join --token ey"), created.out());
     }
 
     @Test
-    void statusComesInEachFormat() {
+    void statusSupportsTableJsonAndYaml() {
         String id = server.self().id().text();
 
         assertTrue(asAdmin("status").out().contains("leader"));
@@ -225,30 +227,30 @@ class FabricCommandTest {
     }
 
     @Test
-    void nodesAreListedAsATable() {
+    void listsNodesAsTable() {
         List<String> lines = asAdmin("node", "list").out().lines().toList();
 
         assertTrue(lines.get(0).startsWith("ID "));
-        assertTrue(lines.stream().anyMatch(line -> line.contains("   m1 ")));
+        assertTrue(lines.stream().anyMatch(row -> row.contains("   m1 ")));
         assertEquals(
                 "m1",
                 asAdmin("node", "show", "m1", "-o", "json").json().path("name").asString());
     }
 
     @Test
-    void auditIsListed() {
+    void listsAuditEntries() {
         assertTrue(asAdmin("audit", "--after", "0").out().contains("bootstrap-cluster"));
     }
 
     @Test
-    void auditChainIsVerifiedOnLineAndFromAnExport() throws Exception {
+    void verifiesAuditLogOnlineAndFromExport() throws Exception {
         Path file = root.resolve("audit.jsonl");
 
-        Result online = asAdmin("audit", "--verify");
+        ExecutionResult online = asAdmin("audit", "--verify");
         assertEquals(0, online.exit(), online.err());
         assertTrue(online.out().contains("They are the whole chain"), online.out());
         assertEquals(0, asAdmin("audit", "export", file.toString()).exit());
-        Result offline = run("audit", "--verify", "--file", file.toString(), "-o", "json");
+        ExecutionResult offline = run("audit", "--verify", "--file", file.toString(), "-o", "json");
         assertEquals(0, offline.exit(), offline.err());
         List<String> lines = Files.readAllLines(file);
         assertEquals(lines.size(), offline.json().path("last").asInt());
@@ -256,22 +258,25 @@ class FabricCommandTest {
         List<String> altered = new ArrayList<>(lines);
         altered.set(1, altered.get(1).replace("accepted", "accept3d"));
         Files.write(file, altered);
-        assertTrue(run("audit", "--verify", "--file", file.toString()).oneLine().contains("entry 2 was changed"));
+        assertTrue(
+                run("audit", "--verify", "--file", file.toString()).errorLine().contains("entry 2 was changed"));
         Files.write(file, List.of(lines.get(0), lines.get(2)));
-        assertTrue(run("audit", "--verify", "--file", file.toString()).oneLine().contains("there is a gap"));
+        assertTrue(
+                run("audit", "--verify", "--file", file.toString()).errorLine().contains("there is a gap"));
         Files.write(file, List.of("{"));
-        assertTrue(run("audit", "--verify", "--file", file.toString()).oneLine().contains("line 1"));
+        assertTrue(
+                run("audit", "--verify", "--file", file.toString()).errorLine().contains("line 1"));
         assertEquals(2, run("audit", "--file", file.toString()).exit());
     }
 
     @Test
-    void auditIsFollowedWithoutGapOrRepeat() throws Exception {
+    void followsAuditLogWithoutGapsOrDuplicates() throws Exception {
         StringWriter out = new StringWriter();
-        CommandLine line = FabricCommand.commandLine();
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(new StringWriter(), true));
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(new StringWriter(), true));
         String context = cluster.dataDirectory("m1").resolve("operator.json").toString();
         Thread follower = new Thread(
-                () -> line.execute("audit", "--follow", "--after", "0", "-o", "json", "--context", context),
+                () -> commandLine.execute("audit", "--follow", "--after", "0", "-o", "json", "--context", context),
                 "follower");
         follower.start();
         try {
@@ -295,73 +300,72 @@ class FabricCommandTest {
     }
 
     @Test
-    void dataFolderIsCredentialEnough() {
+    void authenticatesWithDataDirectory() {
         assertEquals(
                 0,
                 run("status", "--data", cluster.dataDirectory("m1").toString()).exit());
     }
 
     @Test
-    void refusalIsOneLineAndStatus1() {
+    void rejectionPrintsOneLineAndExitsWith1() {
         for (String arguments : List.of(
                 "node show nobody",
                 "node remove m1",
                 "node quarantine m1 --reason test",
                 "token show t-0123456789abc",
                 "token create --role peer --address 203.0.113.1")) {
-            Result result = asAdmin(arguments.split(" ", -1));
+            ExecutionResult result = asAdmin(arguments.split(" ", -1));
 
             assertEquals(1, result.exit(), arguments);
-            assertFalse(result.oneLine().isEmpty());
+            assertFalse(result.errorLine().isEmpty());
         }
     }
 
     @Test
-    void missingCredentialIsOneLine() {
-        Result result = run("status", "--data", root.resolve("nothing").toString());
+    void missingCredentialPrintsOneLineError() {
+        ExecutionResult result = run("status", "--data", root.resolve("nothing").toString());
 
         assertEquals(1, result.exit());
-        assertTrue(result.oneLine().contains("--context"));
+        assertTrue(result.errorLine().contains("--context"));
     }
 
     @Test
-    void unreachableManagersAreNamed() throws Exception {
+    void errorListsUnreachableManagers() throws Exception {
         String file = Files.readString(cluster.dataDirectory("m1").resolve("operator.json"));
-        Path other = Files.writeString(
+        Path unreachable = Files.writeString(
                 root.resolve("other.json"), file.replace(":" + server.settings().port(), ":" + TestCluster.freePort()));
 
-        Result result = run("status", "--context", other.toString());
+        ExecutionResult result = run("status", "--context", unreachable.toString());
 
         assertEquals(1, result.exit());
-        assertTrue(result.oneLine().contains("no manager answers at 127.0.0.1:"), result.err());
+        assertTrue(result.errorLine().contains("no manager answers at 127.0.0.1:"), result.err());
     }
 
     @Test
-    void managerThatIsSlowAtHandshakesIsGivenMoreTime() throws Exception {
+    void toleratesSlowTlsHandshake() throws Exception {
         String file = Files.readString(cluster.dataDirectory("m1").resolve("operator.json"));
         int port = server.settings().port();
-        try (SlowFront front = new SlowFront(port, Duration.ofMillis(2_500))) {
-            Path slow = Files.writeString(root.resolve("slow.json"), file.replace(":" + port, ":" + front.port()));
+        try (DelayingProxy proxy = new DelayingProxy(port, Duration.ofMillis(2_500))) {
+            Path slow = Files.writeString(root.resolve("slow.json"), file.replace(":" + port, ":" + proxy.port()));
 
-            Result result = run("status", "--context", slow.toString());
+            ExecutionResult result = run("status", "--context", slow.toString());
 
             assertEquals(0, result.exit(), result.err());
         }
     }
 
     @Test
-    void soIsTheOneThatANodeHearsFrom() throws Exception {
+    void watchStreamToleratesSlowTlsHandshake() throws Exception {
         NodeStore manager = new NodeStore(cluster.dataDirectory("m1").resolve("node"));
-        try (SlowFront front = new SlowFront(server.settings().port(), Duration.ofMillis(2_500))) {
-            ControlClient client = NodeClientFactory.of(manager, List.of("127.0.0.1:" + front.port()));
+        try (DelayingProxy proxy = new DelayingProxy(server.settings().port(), Duration.ofMillis(2_500))) {
+            ControlClient client = NodeClientFactory.of(manager, List.of("127.0.0.1:" + proxy.port()));
             int connections = 0;
             for (int stream = 1; stream <= 2; stream++) {
                 try (InputStream lines = client.openStream("/v1/watch")) {
                     assertTrue(lines.read() > 0);
                 }
-                // The first connection is given up early; the next ones get the time that a connection was seen to
-                // take.
-                connections = front.connections();
+                // The first connection times out early; later ones use a timeout based on the observed connect time.
+                connections = proxy.connections();
                 assertTrue(connections <= 1 + stream, connections + " connections for " + stream + " streams");
             }
             assertTrue(connections >= 2, "the first one was given up");
@@ -369,83 +373,84 @@ class FabricCommandTest {
     }
 
     @Test
-    void damagedContextIsOneLine() throws Exception {
-        Path damaged = Files.writeString(root.resolve("damaged.json"), "{");
+    void corruptContextPrintsOneLineError() throws Exception {
+        Path corrupt = Files.writeString(root.resolve("damaged.json"), "{");
 
-        Result result = run("status", "--context", damaged.toString());
+        ExecutionResult result = run("status", "--context", corrupt.toString());
 
         assertEquals(1, result.exit());
-        assertTrue(result.oneLine().contains("damaged"));
+        assertTrue(result.errorLine().contains("damaged"));
     }
 
     @Test
-    void serverSaysInOneLineWhyItDoesNotStart() throws Exception {
+    void serverStartFailurePrintsOneLineError() throws Exception {
         String data = root.resolve("new").toString();
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             for (String arguments : List.of(
-                    "init --bind 127.0.0.1 --port " + taken.getLocalPort(),
+                    "init --bind 127.0.0.1 --port " + occupied.getLocalPort(),
                     "init --bind 127.0.0.1 --port " + TestCluster.freePort() + " --replication-port "
                             + TestCluster.freePort() + " --pool 8.8.8.0/24",
                     "join --token nonsense --bind 127.0.0.1 --port " + TestCluster.freePort() + " --replication-port "
                             + TestCluster.freePort(),
                     "run")) {
-                String all = "server " + arguments + (arguments.equals("run") ? "" : " --advertise 127.0.0.1")
+                String command = "server " + arguments + (arguments.equals("run") ? "" : " --advertise 127.0.0.1")
                         + " --no-tunnel --data " + data;
-                Result result = run(all.split(" ", -1));
+                ExecutionResult result = run(command.split(" ", -1));
 
                 assertEquals(1, result.exit(), arguments);
-                assertFalse(result.oneLine().isEmpty());
+                assertFalse(result.errorLine().isEmpty());
                 assertFalse(Files.exists(Path.of(data)), arguments);
             }
         }
     }
 
     @Test
-    void stackTraceIsShownOnlyWhenAsked() {
-        Result result = asAdmin("--verbose", "node", "show", "nobody");
+    void verbosePrintsStackTrace() {
+        ExecutionResult result = asAdmin("--verbose", "node", "show", "nobody");
 
         assertTrue(result.err().lines().count() > 1);
     }
 
     @Test
-    void operatorsFileWorksUntilHeIsRevoked() throws Exception {
+    void operatorCredentialWorksUntilRevoked() throws Exception {
         String file = root.resolve("alice.json").toString();
-        Result created = asAdmin("operator", "create", "alice", "--role", "viewer", "--out", file);
+        ExecutionResult created = asAdmin("operator", "create", "alice", "--role", "viewer", "--out", file);
         assertEquals(0, created.exit(), created.err());
         assertFalse(created.out().contains("wgfop."), created.out());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file))));
 
         assertEquals(0, run("token", "list", "--context", file).exit());
-        Result refused = run("token", "create", "--role", "peer", "--context", file);
-        assertEquals(1, refused.exit());
-        assertTrue(refused.oneLine().contains("may not"), refused.err());
+        ExecutionResult rejected = run("token", "create", "--role", "peer", "--context", file);
+        assertEquals(1, rejected.exit());
+        assertTrue(rejected.errorLine().contains("may not"), rejected.err());
         assertTrue(asAdmin("operator", "list").out().contains("alice"));
 
         assertEquals(0, asAdmin("operator", "revoke", "alice").exit());
-        Result revoked = run("token", "list", "--context", file);
+        ExecutionResult revoked = run("token", "list", "--context", file);
         assertEquals(1, revoked.exit());
-        assertTrue(revoked.oneLine().contains("revoked"), revoked.err());
+        assertTrue(revoked.errorLine().contains("revoked"), revoked.err());
     }
 
     @Test
-    void operatorsFileIsPrintedOnceAndNeverOverwrites() throws Exception {
-        Result printed = asAdmin("operator", "create", "bob", "--role", "operator", "-o", "json");
+    void operatorCreatePrintsCredentialOnceAndNeverOverwrites() throws Exception {
+        ExecutionResult printed = asAdmin("operator", "create", "bob", "--role", "operator", "-o", "json");
         assertEquals(0, printed.exit(), printed.err());
         assertTrue(printed.json().path("file").path("credential").asString().startsWith("wgfop."));
         assertFalse(asAdmin("operator", "list", "-o", "json").out().contains("wgfop."));
 
-        Path taken = Files.writeString(root.resolve("taken.json"), "mine");
-        Result exists = asAdmin("operator", "create", "carol", "--role", "admin", "--out", taken.toString());
+        Path occupied = Files.writeString(root.resolve("taken.json"), "mine");
+        ExecutionResult exists =
+                asAdmin("operator", "create", "carol", "--role", "admin", "--out", occupied.toString());
         assertEquals(1, exists.exit());
-        assertTrue(exists.oneLine().contains("exists"), exists.err());
-        assertEquals("mine", Files.readString(taken));
+        assertTrue(exists.errorLine().contains("exists"), exists.err());
+        assertEquals("mine", Files.readString(occupied));
         assertFalse(asAdmin("operator", "list").out().contains("carol"));
     }
 
     @Test
-    void lastAdminIsToldWhatToDo() {
-        Result refused = asAdmin("operator", "revoke", "admin");
-        assertEquals(1, refused.exit());
-        assertTrue(refused.oneLine().contains("last admin"), refused.err());
+    void rejectsRevokingLastAdmin() {
+        ExecutionResult rejected = asAdmin("operator", "revoke", "admin");
+        assertEquals(1, rejected.exit());
+        assertTrue(rejected.errorLine().contains("last admin"), rejected.err());
     }
 }

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.io.TempDir;
 class HostNameTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")
-    private Path folder;
+    private Path tempDir;
 
-    private String named(String text) throws IOException {
-        return HostName.asNodeName(Files.writeString(folder.resolve("hostname"), text), "peer");
+    private String nodeNameFor(String hostname) throws IOException {
+        return HostName.toNodeName(Files.writeString(tempDir.resolve("hostname"), hostname), "peer");
     }
 
     @Test
-    void aMachineThatNobodyCanLookUpKeepsItsName() throws IOException {
-        assertEquals("web-1", named("Web_1.example.net\n"));
+    void derivesNameFromUnresolvableHostname() throws IOException {
+        assertEquals("web-1", nodeNameFor("Web_1.example.net\n"));
     }
 
     @Test
-    void whatIsNoNameIsReplaced() throws IOException {
-        assertEquals("peer", named("(none)\n"));
-        assertEquals("peer", named(""));
+    void usesFallbackForInvalidHostname() throws IOException {
+        assertEquals("peer", nodeNameFor("(none)\n"));
+        assertEquals("peer", nodeNameFor(""));
     }
 }

@@ -36,14 +36,14 @@ class IpamCommandTest {
     @SuppressWarnings("NullAway.Init")
     private static TestCluster cluster;
 
-    /** The address of the manager; the tests use those that follow it. */
-    private static Address first = Address.parse("0.0.0.0");
+    /** The tests use the addresses that follow this one. */
+    private static Address managerAddress = Address.parse("0.0.0.0");
 
     @BeforeAll
     static void start() throws Exception {
         cluster = new TestCluster(root);
         FabricServer server = cluster.init("m1");
-        first = server.self().addresses().get(0);
+        managerAddress = server.self().addresses().get(0);
     }
 
     @AfterAll
@@ -51,18 +51,18 @@ class IpamCommandTest {
         cluster.close();
     }
 
-    private record Result(int exit, String out, String err) {}
+    private record ExecutionResult(int exit, String out, String err) {}
 
-    private static Result run(String... arguments) {
-        List<String> all = new ArrayList<>(List.of("ipam"));
-        all.addAll(List.of(arguments));
-        all.add("--context");
-        all.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
+    private static ExecutionResult run(String... arguments) {
+        List<String> args = new ArrayList<>(List.of("ipam"));
+        args.addAll(List.of(arguments));
+        args.add("--context");
+        args.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine line = FabricCommand.commandLine();
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        return new Result(line.execute(all.toArray(String[]::new)), out.toString(), err.toString());
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        return new ExecutionResult(commandLine.execute(args.toArray(String[]::new)), out.toString(), err.toString());
     }
 
     private static JsonNode list() {
@@ -70,9 +70,9 @@ class IpamCommandTest {
     }
 
     @Test
-    void addressIsReservedAndReleased() {
-        String address = first.next().next().toString();
-        Result reserved = run("reserve", address, "--for", "db-1");
+    void reservesAndReleasesAddress() {
+        String address = managerAddress.next().next().toString();
+        ExecutionResult reserved = run("reserve", address, "--for", "db-1");
         assertEquals(0, reserved.exit(), reserved.err());
         assertEquals("Address " + address + " is reserved for node db-1.\n", reserved.out());
 
@@ -90,8 +90,8 @@ class IpamCommandTest {
     }
 
     @Test
-    void poolIsAddedAndListed() {
-        Result added = run("add-pool", "172.31.0.0/24");
+    void addsAndListsPool() {
+        ExecutionResult added = run("add-pool", "172.31.0.0/24");
 
         assertEquals("Pool 172.31.0.0/24 is added; it has 254 addresses.\n", added.out(), added.err());
         JsonNode pools = list().path("pools");
@@ -112,21 +112,21 @@ class IpamCommandTest {
         "release 192.0.2.1, 1",
         "add-pool 8.8.8.0/24, 1",
     })
-    void whatIsWrongIsOneLine(String arguments, int exit) {
-        Result result = run(arguments.split(" ", -1));
+    void invalidRequestPrintsOneLineError(String arguments, int exit) {
+        ExecutionResult result = run(arguments.split(" ", -1));
 
         assertEquals(exit, result.exit(), result.err());
         assertEquals(1, result.err().lines().count(), result.err());
     }
 
     @Test
-    void statusOfAPeerShowsItsWarnings() {
+    void peerStatusShowsWarnings() {
         LocalStatus status = new LocalStatus(
                 ClusterId.of(1),
                 NodeId.of(1),
                 new NodeName("p1"),
                 Role.PEER,
-                List.of(first),
+                List.of(managerAddress),
                 new Revision(1),
                 "wgf0",
                 "kernel",
@@ -135,6 +135,7 @@ class IpamCommandTest {
                 null,
                 List.of("the cluster's pool overlaps"));
 
-        assertTrue(PeerCommand.Status.text(status, Instant.EPOCH).endsWith("\nWARNING: the cluster's pool overlaps\n"));
+        assertTrue(PeerCommand.StatusCommand.format(status, Instant.EPOCH)
+                .endsWith("\nWARNING: the cluster's pool overlaps\n"));
     }
 }

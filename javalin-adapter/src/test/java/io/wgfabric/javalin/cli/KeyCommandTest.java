@@ -23,24 +23,24 @@ import picocli.CommandLine;
 
 @Tag("integration")
 class KeyCommandTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private record Result(int exit, String out, String err) {}
+    private record ExecutionResult(int exit, String out, String err) {}
 
-    private Result run(String... arguments) {
-        List<String> all = new ArrayList<>(List.of("key"));
-        all.addAll(List.of(arguments));
-        all.add("--data");
-        all.add(root.resolve("m1").toString());
+    private ExecutionResult run(String... arguments) {
+        List<String> args = new ArrayList<>(List.of("key"));
+        args.addAll(List.of(arguments));
+        args.add("--data");
+        args.add(root.resolve("m1").toString());
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine line = FabricCommand.commandLine();
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        return new Result(line.execute(all.toArray(String[]::new)), out.toString(), err.toString());
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        return new ExecutionResult(commandLine.execute(args.toArray(String[]::new)), out.toString(), err.toString());
     }
 
     private String row(String key) {
@@ -53,13 +53,13 @@ class KeyCommandTest {
     }
 
     @Test
-    void authorityIsRetiredByHandOnlyKnowinglyWhileNodesAreBehind() throws Exception {
+    void retiringCaRequiresYesWhileNodesHaveOldCertificates() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
+            FabricServer manager = cluster.init("m1");
             JoinClient.join(
                     new NodeStore(root.resolve("p1")),
                     new JoinClient.JoinOptions(
-                            TestCluster.issueToken(first, Role.PEER, 1),
+                            TestCluster.issueToken(manager, Role.PEER, 1),
                             Role.PEER,
                             new NodeName("p1"),
                             null,
@@ -67,24 +67,26 @@ class KeyCommandTest {
                             TestCluster.freePort(),
                             "127.0.0.1",
                             null));
-            await().atMost(PATIENCE)
-                    .until(() -> first.fabric().view().cluster().orElseThrow().level() >= 2);
+            await().atMost(TIMEOUT)
+                    .until(() -> manager.fabric().view().cluster().orElseThrow().level() >= 2);
             assertTrue(run("list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* BEHIND"));
 
             assertEquals(0, run("rotate", "authority").exit());
-            Result disturbed = run("rotate", "config");
-            assertEquals(1, disturbed.exit());
-            assertTrue(disturbed.err().contains("the authority certifies the key for configurations"), disturbed.err());
-            // The manager changes to the new authority by itself; the peer does not, since it has no agent.
-            await().atMost(PATIENCE).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));
-            Result warned = run("retire", "authority");
-            assertEquals(1, warned.exit());
-            assertTrue(warned.err().contains("join again: 1; wait"), warned.err());
+            ExecutionResult concurrentRotation = run("rotate", "config");
+            assertEquals(1, concurrentRotation.exit());
+            assertTrue(
+                    concurrentRotation.err().contains("the authority certifies the key for configurations"),
+                    concurrentRotation.err());
+            // The manager switches to the new CA automatically; the peer does not, because it has no agent.
+            await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));
+            ExecutionResult unconfirmed = run("retire", "authority");
+            assertEquals(1, unconfirmed.exit());
+            assertTrue(unconfirmed.err().contains("join again: 1; wait"), unconfirmed.err());
             assertTrue(row("authority").contains("old-kept"));
 
-            Result retired = run("retire", "authority", "--yes");
+            ExecutionResult retired = run("retire", "authority", "--yes");
             assertEquals(0, retired.exit(), retired.err());
-            await().atMost(PATIENCE).until(() -> row("authority").matches("authority +at-rest +2 +2 +2 .* 1"));
+            await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +at-rest +2 +2 +2 .* 1"));
             assertTrue(row("token").matches("token +at-rest .* -"));
         }
     }

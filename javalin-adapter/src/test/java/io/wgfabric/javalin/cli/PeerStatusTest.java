@@ -55,10 +55,10 @@ class PeerStatusTest {
     }
 
     @Test
-    void eachPairSaysHowItIsReachedInEightyColumns() {
+    void showsPathOfEachPeerWithinEightyColumns() {
         LocalStatus status = status(null, peer("web-1", 2, null), peer("web-2", 3, "hub-1"));
         List<String> lines =
-                PeerCommand.Status.text(status, NOW).lines().skip(3).toList();
+                PeerCommand.StatusCommand.format(status, NOW).lines().skip(3).toList();
         assertEquals(
                 List.of(
                         "PEER    ADDRESS      PATH        ENDPOINT             AGE   IN/OUT     RTT",
@@ -69,13 +69,14 @@ class PeerStatusTest {
     }
 
     @Test
-    void theExitNodeIsShownAndWhetherItCarriesAnything() {
+    void showsExitNodeAndItsReachability() {
         NodeId exit = NodeId.of(7);
-        LocalStatus carried =
+        LocalStatus reachable =
                 status(new LocalStatus.ExitNodeStatus(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
-        assertTrue(PeerCommand.Status.text(carried, NOW).endsWith("\nExit node gw-1 carries 0.0.0.0/0\n"));
-        LocalStatus dead = status(new LocalStatus.ExitNodeStatus(exit, null, List.of()));
-        assertTrue(PeerCommand.Status.text(dead, NOW).contains("\nExit node " + exit + " is not reached: "));
+        assertTrue(PeerCommand.StatusCommand.format(reachable, NOW).endsWith("\nExit node gw-1 carries 0.0.0.0/0\n"));
+        LocalStatus unreachable = status(new LocalStatus.ExitNodeStatus(exit, null, List.of()));
+        assertTrue(PeerCommand.StatusCommand.format(unreachable, NOW)
+                .contains("\nExit node " + exit + " is not reached: "));
     }
 
     @ParameterizedTest
@@ -89,7 +90,7 @@ class PeerStatusTest {
         "999500, 1.0M",
         "5000000000, 5.0G"
     })
-    void bytesTakeAtMostFourCharacters(long count, String text) {
-        assertEquals(text, Cells.bytes(count));
+    void formatsByteCountsInFourCharacters(long count, String text) {
+        assertEquals(text, TableCells.bytes(count));
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests access policies at the command line, and the names and tags that they use. */
+/** Tests the CLI commands for access policies, and for the node names, tags and DNS records that they use. */
 class PolicyCommandTest {
     private static final String POLICY = """
             # web may reach db, and nobody else may
@@ -42,18 +42,18 @@ class PolicyCommandTest {
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private String run(int exit, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.add("--data");
-        all.add(root.resolve("m1").toString());
+    private String run(int expectedExit, String... arguments) {
+        List<String> args = new ArrayList<>(List.of(arguments));
+        args.add("--data");
+        args.add(root.resolve("m1").toString());
         StringWriter out = new StringWriter();
-        CommandLine line = FabricCommand.commandLine();
-        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(out, true));
-        assertEquals(exit, line.execute(all.toArray(String[]::new)), out::toString);
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(out, true));
+        assertEquals(expectedExit, commandLine.execute(args.toArray(String[]::new)), out::toString);
         return out.toString();
     }
 
-    private String file(String text) throws IOException {
+    private String writePolicy(String text) throws IOException {
         return Files.writeString(root.resolve("policy.yaml"), text).toString();
     }
 
@@ -71,9 +71,9 @@ class PolicyCommandTest {
                         null));
     }
 
-    /** The manager that the file was made with may be gone one day. */
+    /** The manager that issued the credential file may be removed later. */
     @Test
-    void anOperatorsFileLearnsWhereTheManagersAre() throws Exception {
+    void credentialFileLearnsNewManagerAddresses() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             Path file = Files.copy(root.resolve("m1/operator.json"), root.resolve("mine.json"));
@@ -87,7 +87,7 @@ class PolicyCommandTest {
     }
 
     @Test
-    void whoMayReachWhatIsSetTriedExplainedAndTakenBack() throws Exception {
+    void setsTestsExplainsAndRevertsPolicy() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer manager = cluster.init("m1");
             join(manager, "app-1");
@@ -102,11 +102,11 @@ class PolicyCommandTest {
             run(0, "node", "tag", "db-1", "+db");
             assertEquals("Node db-1 is back once its agent runs.\n", run(0, "node", "renew", "db-1"));
 
-            String tried = run(0, "policy", "test", file(POLICY));
+            String testOutput = run(0, "policy", "test", writePolicy(POLICY));
             assertTrue(
-                    tried.startsWith("It can be set: 1 rule, 1 test passed.\nIt closes something between 6 of 6"),
-                    tried);
-            run(0, "policy", "set", file(POLICY));
+                    testOutput.startsWith("It can be set: 1 rule, 1 test passed.\nIt closes something between 6 of 6"),
+                    testOutput);
+            run(0, "policy", "set", writePolicy(POLICY));
             assertEquals(
                     "open: rule 1 opens it: from [tag:web] to [db] on [tcp/5432]\n",
                     run(0, "policy", "explain", "web-1", "db-1", "tcp/5432"));
@@ -114,17 +114,18 @@ class PolicyCommandTest {
                     "closed: no rule opens tcp/22 from web-1 to db-1\n",
                     run(0, "policy", "explain", "web-1", "db-1", "tcp/22"));
 
-            String shown = run(0, "policy", "show");
-            assertTrue(shown.startsWith("# version 1, set by admin at "), shown);
-            run(0, "policy", "set", file(shown));
+            String showOutput = run(0, "policy", "show");
+            assertTrue(showOutput.startsWith("# version 1, set by admin at "), showOutput);
+            run(0, "policy", "set", writePolicy(showOutput));
             assertTrue(run(0, "policy", "history").contains("\n2 "), "what is shown can be set");
 
-            String refused = run(1, "policy", "set", file(POLICY.replace("tcp/22", "tcp/5432")));
-            assertTrue(refused.contains("test 1 fails: tag:web reaches db on tcp/5432"), refused);
-            run(1, "policy", "test", file(POLICY.replace("tcp/22", "tcp/5432")));
-            String unknown = run(2, "policy", "set", file("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
-            assertTrue(unknown.contains("port"), unknown);
-            assertTrue(run(2, "policy", "set", file("rules: [")).contains("policy.yaml, line 1"));
+            String rejection = run(1, "policy", "set", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
+            assertTrue(rejection.contains("test 1 fails: tag:web reaches db on tcp/5432"), rejection);
+            run(1, "policy", "test", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
+            String unknownFieldError =
+                    run(2, "policy", "set", writePolicy("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
+            assertTrue(unknownFieldError.contains("port"), unknownFieldError);
+            assertTrue(run(2, "policy", "set", writePolicy("rules: [")).contains("policy.yaml, line 1"));
 
             assertTrue(run(0, "policy", "revert", "0").startsWith("There is no policy any more"));
             assertTrue(run(0, "policy", "revert").startsWith("The policy of version 2 is in force"));

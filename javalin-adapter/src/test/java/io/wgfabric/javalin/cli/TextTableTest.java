@@ -18,8 +18,8 @@ class TextTableTest {
     private Path root;
 
     @Test
-    void lastColumnIsBrokenAtSpaces() {
-        TextTable table = new TextTable("CHECK", "WHAT TO DO").within(30);
+    void wrapsLastColumnAtSpaces() {
+        TextTable table = new TextTable("CHECK", "WHAT TO DO").withMaxWidth(30);
         table.row("disk", "12 MiB are free: free the disk");
         table.row("rights", "chmod 600 /a/path/that/is/longer/than/the/line");
 
@@ -30,29 +30,29 @@ class TextTableTest {
                 rights   chmod 600
                          /a/path/that/is/longe
                          r/than/the/line
-                """, table.text(false));
+                """, table.render(false));
     }
 
     @Test
-    void coloursTakeNoPlace() {
+    void colorCodesDoNotAffectColumnWidth() {
         TextTable table = new TextTable("A", "B");
-        table.row(Colour.RED.of("x"), "y");
+        table.row(AnsiColor.RED.of("x"), "y");
 
-        assertEquals("A   B\nx   y\n", table.text(false));
-        assertEquals("A   B\n\u001b[31mx\u001b[0m   y\n", table.text(true));
+        assertEquals("A   B\nx   y\n", table.render(false));
+        assertEquals("A   B\n\u001b[31mx\u001b[0m   y\n", table.render(true));
     }
 
     @Test
-    void coloursAreForTerminalsOfWhoLikesThem() {
-        assertTrue(Colour.isOn(true, null, "xterm"));
-        assertTrue(Colour.isOn(true, "", "xterm"));
-        assertFalse(Colour.isOn(true, "1", "xterm"));
-        assertFalse(Colour.isOn(true, null, "dumb"));
-        assertFalse(Colour.isOn(false, null, "xterm"));
+    void enablesColorOnlyOnTerminalsThatAllowIt() {
+        assertTrue(AnsiColor.isEnabled(true, null, "xterm"));
+        assertTrue(AnsiColor.isEnabled(true, "", "xterm"));
+        assertFalse(AnsiColor.isEnabled(true, "1", "xterm"));
+        assertFalse(AnsiColor.isEnabled(true, null, "dumb"));
+        assertFalse(AnsiColor.isEnabled(false, null, "xterm"));
     }
 
     @Test
-    void wideTableOfNodesHasMore() {
+    void wideNodeTableHasExtraColumns() {
         JsonNode nodes = Json.mapper().readTree("""
                 [{"id":"n-1","name":"web-1","role":"peer","status":"online","addresses":["100.64.0.5"],
                   "cause":"joined","version":"0.1.0","backend":"kernel","peers":3,"from":"192.0.2.7","applied":9,
@@ -73,7 +73,7 @@ class TextTableTest {
     }
 
     @Test
-    void nodesAreInTheOrderOfTheirNames() {
+    void sortsNodesByName() {
         JsonNode nodes = Json.mapper().readTree("""
                 [{"id":"n-1","name":"web-2"},{"id":"n-2","name":"m1"},{"id":"n-3","name":"web-1"}]""");
 
@@ -86,25 +86,26 @@ class TextTableTest {
     }
 
     @Test
-    void wideTablesComeFromEveryReadingCommandThatHasOne() throws Exception {
+    void readCommandsSupportWideOutput() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             cluster.init("m1");
-            assertEquals(0, run("token create --role peer").exit());
+            assertEquals(0, run("token create --role peer").exitCode());
 
             assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
             assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
             assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
             assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
-            for (String same : List.of("ipam list", "key list", "operator list", "mesh show")) {
-                Run wide = run(same + " -o wide");
-                assertEquals(0, wide.exit(), wide.err());
+            for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {
+                CommandResult wide = run(command + " -o wide");
+                assertEquals(0, wide.exitCode(), wide.err());
                 assertEquals(
-                        run(same).out().lines().findFirst(), wide.out().lines().findFirst());
+                        run(command).out().lines().findFirst(),
+                        wide.out().lines().findFirst());
             }
         }
     }
 
-    private Run run(String line) {
-        return Run.of((line + " --data " + root.resolve("m1")).split(" ", -1));
+    private CommandResult run(String line) {
+        return CommandResult.execute((line + " --data " + root.resolve("m1")).split(" ", -1));
     }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.javalin.cli.Start;
+import io.wgfabric.javalin.cli.FabricMain;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ class CliDelegationTest {
                 "-Dfabric.terminal.in=" + !terminalInput.isEmpty(),
                 "-cp",
                 System.getProperty("java.class.path"),
-                Start.class.getName()));
+                FabricMain.class.getName()));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())

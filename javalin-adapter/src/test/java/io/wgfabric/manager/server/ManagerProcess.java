@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.javalin.cli.Start;
+import io.wgfabric.javalin.cli.FabricMain;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,7 +108,7 @@ final class ManagerProcess implements AutoCloseable {
                 "-Djava.net.preferIPv4Stack=true",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Start.class.getName(),
+                FabricMain.class.getName(),
                 "server",
                 subcommand,
                 "--data",

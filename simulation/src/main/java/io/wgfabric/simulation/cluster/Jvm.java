@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.javalin.cli.Start;
+import io.wgfabric.javalin.cli.FabricMain;
 import io.wgfabric.simulation.Rehearsal;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
@@ -82,7 +82,7 @@ public final class Jvm {
             return launcher(launcher, options);
         }
         archiveClasses();
-        return main(options, Start.class);
+        return main(options, FabricMain.class);
     }
 
     /** Returns the command that takes what a launcher built last: a lab is one build from its start to its end. */

@@ -1,0 +1,45 @@
+package io.wgfabric.javalin.cli;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Prompts for confirmation before an irreversible action. The prompt is skipped without a terminal, as in scripts, and
+ * with {@code --yes}.
+ */
+final class ConfirmationPrompt {
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask. Nobody is asked either where there is no terminal.")
+    private boolean yes;
+
+    boolean isPreconfirmed() {
+        return yes;
+    }
+
+    /** @throws IOException if the user was prompted and did not confirm */
+    void require(String question) throws IOException {
+        Terminal terminal = Terminal.current();
+        if (yes || !terminal.isInteractive()) {
+            return;
+        }
+        if (spec == null) {
+            throw new IllegalStateException("picocli fills this in");
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        err.print(question + " [y/N] ");
+        err.flush();
+        String reply = terminal.readLine().strip().toLowerCase(Locale.ROOT);
+        if (!reply.equals("y") && !reply.equals("yes")) {
+            throw new IOException("nothing was changed");
+        }
+    }
+}

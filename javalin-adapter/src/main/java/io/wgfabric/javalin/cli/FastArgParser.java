@@ -1,0 +1,50 @@
+package io.wgfabric.javalin.cli;
+
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A minimal parser for command lines in which every option has a value and appears once: {@code --name VALUE} or
+ * {@code --name=VALUE}.
+ */
+final class FastArgParser {
+    private final Map<String, String> options = new HashMap<>();
+    private final Map<String, String> environment;
+
+    /** @throws IllegalArgumentException if the arguments have any other form */
+    FastArgParser(List<String> args, Map<String, String> environment) {
+        this.environment = environment;
+        for (Iterator<String> iterator = args.iterator(); iterator.hasNext(); ) {
+            String[] option = iterator.next().split("=", 2);
+            String value = option.length == 2 ? option[1] : iterator.hasNext() ? iterator.next() : "";
+            if (options.put(option[0], requireLiteral(value)) != null) {
+                throw new IllegalArgumentException("an option is repeated");
+            }
+        }
+    }
+
+    /** Rejects a value that picocli would treat as an option or an argument file. */
+    private static String requireLiteral(String value) {
+        if (value.isEmpty() || value.startsWith("-") || value.startsWith("@")) {
+            throw new IllegalArgumentException("an option has no plain value");
+        }
+        return value;
+    }
+
+    Optional<String> consume(String option) {
+        return Optional.ofNullable(options.remove(option));
+    }
+
+    /** Consumes an option and returns its value, falling back to the given environment variable. */
+    Optional<String> consume(String option, String variable) {
+        String value = options.containsKey(option) ? options.remove(option) : environment.get(variable);
+        return value == null ? Optional.empty() : Optional.of(requireLiteral(value));
+    }
+
+    boolean isFullyConsumed() {
+        return options.isEmpty();
+    }
+}

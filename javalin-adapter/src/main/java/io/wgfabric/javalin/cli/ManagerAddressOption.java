@@ -1,0 +1,39 @@
+package io.wgfabric.javalin.cli;
+
+import io.wgfabric.manager.server.HostPort;
+import io.wgfabric.manager.server.ServerSettings;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The {@code --manager} option, which overrides the manager addresses in a join token or data directory. */
+final class ManagerAddressOption {
+    @Option(
+            names = "--manager",
+            paramLabel = "HOST[:PORT]",
+            split = ",",
+            defaultValue = "${env:FABRIC_MANAGER}",
+            description = "Where a manager's REST interface is now, whatever else is known here; may be repeated (env"
+                    + " FABRIC_MANAGER, with commas between several). It must prove to be of the cluster all the same.")
+    private @Nullable List<String> managers;
+
+    @SuppressWarnings("StringSplitter") // like picocli, ignores a trailing comma
+    void readOptions(FastArgParser parser) {
+        managers = parser.consume("--manager", "FABRIC_MANAGER")
+                .map(text -> List.of(text.split(",")))
+                .orElse(null);
+    }
+
+    List<HostPort> addresses() {
+        return managers == null
+                ? List.of()
+                : managers.stream()
+                        .map(text -> HostPort.parse(text, ServerSettings.DEFAULT_PORT))
+                        .toList();
+    }
+
+    /** Returns the addresses as {@code HOST:PORT} strings. */
+    List<String> addressStrings() {
+        return addresses().stream().map(HostPort::toString).toList();
+    }
+}

@@ -1,0 +1,92 @@
+package io.wgfabric.javalin.cli;
+
+import io.wgfabric.core.codec.Json;
+import java.io.PrintWriter;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+
+/** Prints a command's result as a table, JSON or YAML, according to {@code --output}. */
+final class OutputPrinter {
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            defaultValue = "table",
+            description =
+                    "${COMPLETION-CANDIDATES}; table if left out. A wide table has more columns, if there are more.",
+            completionCandidates = FormatCandidates.class)
+    private OutputFormat format = OutputFormat.TABLE;
+
+    /** The format names, for help and shell completion. */
+    static final class FormatCandidates implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("table", "wide", "json", "yaml").iterator();
+        }
+    }
+
+    /** @param table supplies the human-readable text; called only if it is printed */
+    void print(JsonNode value, Supplier<String> table) {
+        PrintWriter out = out();
+        out.print(render(value, table));
+        out.flush();
+    }
+
+    /** Prints a value, converting it to JSON only for machine-readable formats. */
+    void printValue(Object value, Supplier<String> table) {
+        PrintWriter out = out();
+        out.print(isTable() ? table.get() : render(Json.mapper().valueToTree(value), table));
+        out.flush();
+    }
+
+    String render(JsonNode value, Supplier<String> table) {
+        return switch (format) {
+            case TABLE, WIDE -> table.get();
+            case JSON -> Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(value) + "\n";
+            case YAML -> YamlCodec.format(value);
+        };
+    }
+
+    /** Returns whether the output format is human-readable. */
+    boolean isTable() {
+        return format == OutputFormat.TABLE || format == OutputFormat.WIDE;
+    }
+
+    /** Prints a note to standard error in table mode only, keeping it out of redirected output. */
+    void note(String line) {
+        if (isTable()) {
+            progress(line);
+        }
+    }
+
+    /** Prints a message to standard error in every output format. */
+    void progress(String line) {
+        if (spec != null) {
+            spec.commandLine().getErr().println(line);
+            spec.commandLine().getErr().flush();
+        }
+    }
+
+    boolean isWide() {
+        return format == OutputFormat.WIDE;
+    }
+
+    boolean isJson() {
+        return format == OutputFormat.JSON;
+    }
+
+    PrintWriter out() {
+        if (spec == null) {
+            throw new IllegalStateException("picocli fills this in");
+        }
+        return spec.commandLine().getOut();
+    }
+}
