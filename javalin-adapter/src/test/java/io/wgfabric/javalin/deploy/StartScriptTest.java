@@ -18,108 +18,108 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the script that containers and units of systemd run, {@code deploy/start}, with a fake command that prints its
- * arguments.
+ * Tests {@code deploy/start}, the entry point of containers and systemd units, using a fake {@code fabric} that prints
+ * its arguments.
  */
 @Timeout(60)
 class StartScriptTest {
-    private static final Path START = Path.of("..", "deploy", "start").toAbsolutePath();
+    private static final Path START_SCRIPT = Path.of("..", "deploy", "start").toAbsolutePath();
 
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     @BeforeEach
-    void makePrograms() throws IOException {
-        Files.createDirectories(folder.resolve("data"));
-        program("fabric", "echo \"fabric $* with ${FABRIC_TOKEN-no token}\"");
+    void installFakeFabric() throws IOException {
+        Files.createDirectories(tempDir.resolve("data"));
+        writeScript("fabric", "echo \"fabric $* with ${FABRIC_TOKEN-no token}\"");
     }
 
-    private void program(String name, String does) throws IOException {
-        Path file = folder.resolve(name);
-        Files.writeString(file, "#!/bin/sh\n" + does + "\n");
+    private void writeScript(String name, String body) throws IOException {
+        Path file = tempDir.resolve(name);
+        Files.writeString(file, "#!/bin/sh\n" + body + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    private Process start(String role, Map<String, String> variables) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder("/bin/sh", START.toString(), role);
+    private Process start(String role, Map<String, String> environment) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder("/bin/sh", START_SCRIPT.toString(), role);
         builder.environment().keySet().removeIf(name -> name.startsWith("FABRIC_"));
-        builder.environment().put("PATH", folder + ":" + System.getenv("PATH"));
-        builder.environment().put("FABRIC_DATA", folder.resolve("data").toString());
-        builder.environment().putAll(variables);
+        builder.environment().put("PATH", tempDir + ":" + System.getenv("PATH"));
+        builder.environment().put("FABRIC_DATA", tempDir.resolve("data").toString());
+        builder.environment().putAll(environment);
         return builder.redirectErrorStream(true)
-                .redirectOutput(folder.resolve("said").toFile())
+                .redirectOutput(tempDir.resolve("said").toFile())
                 .start();
     }
 
-    private String said() throws IOException {
-        return Files.readString(folder.resolve("said")).strip();
+    private String output() throws IOException {
+        return Files.readString(tempDir.resolve("said")).strip();
     }
 
-    private String said(String role, Map<String, String> variables) throws IOException, InterruptedException {
-        Process process = start(role, variables);
-        boolean ended = process.waitFor(20, TimeUnit.SECONDS);
+    private String output(String role, Map<String, String> environment) throws IOException, InterruptedException {
+        Process process = start(role, environment);
+        boolean finished = process.waitFor(20, TimeUnit.SECONDS);
         process.destroyForcibly();
-        assertTrue(ended, "it waits: " + said());
-        assertEquals(0, process.exitValue(), said());
-        return said();
+        assertTrue(finished, "it waits: " + output());
+        assertEquals(0, process.exitValue(), output());
+        return output();
     }
 
-    private Map<String, String> pod(String name) {
+    private Map<String, String> podEnvironment(String name) {
         return Map.of(
                 "FABRIC_NAME",
                 name,
                 "FABRIC_FOUNDER",
                 "m-0",
                 "FABRIC_TOKEN_FILE",
-                folder.resolve("token").toString());
+                tempDir.resolve("token").toString());
     }
 
     @Test
-    void managerWithoutTokenFounds() throws Exception {
-        assertEquals("fabric server init --name m1 with no token", said("manager", Map.of("FABRIC_NAME", "m1")));
+    void managerWithoutTokenBootstrapsCluster() throws Exception {
+        assertEquals("fabric server init --name m1 with no token", output("manager", Map.of("FABRIC_NAME", "m1")));
     }
 
     @Test
-    void founderFoundsAndOthersWaitForTheirToken() throws Exception {
-        assertEquals("fabric server init --name m-0 with no token", said("manager", pod("m-0")));
+    void firstPodBootstrapsAndOthersWaitForToken() throws Exception {
+        assertEquals("fabric server init --name m-0 with no token", output("manager", podEnvironment("m-0")));
 
-        Process other = start("manager", pod("m-1"));
+        Process joiner = start("manager", podEnvironment("m-1"));
         try {
-            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> said().contains("waits for a join token"));
-            assertTrue(other.isAlive(), "it founds no second cluster");
-            Path written = Files.writeString(folder.resolve("token.new"), "the-token\n");
-            Files.move(written, folder.resolve("token"), StandardCopyOption.ATOMIC_MOVE);
-            assertTrue(other.waitFor(20, TimeUnit.SECONDS), "it waits on");
+            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> output().contains("waits for a join token"));
+            assertTrue(joiner.isAlive(), "it founds no second cluster");
+            Path pendingToken = Files.writeString(tempDir.resolve("token.new"), "the-token\n");
+            Files.move(pendingToken, tempDir.resolve("token"), StandardCopyOption.ATOMIC_MOVE);
+            assertTrue(joiner.waitFor(20, TimeUnit.SECONDS), "it waits on");
         } finally {
-            other.destroyForcibly();
+            joiner.destroyForcibly();
         }
-        assertTrue(said().endsWith("fabric server join --name m-1 with the-token"), said());
+        assertTrue(output().endsWith("fabric server join --name m-1 with the-token"), output());
     }
 
     @Test
-    void optionsOfTheFoundingAreForTheFoundingAlone() throws Exception {
+    void initOptionsApplyOnlyToBootstrap() throws Exception {
         Map<String, String> options = Map.of("FABRIC_OPTIONS", "--port 7", "FABRIC_INIT_OPTIONS", "--pool6 none");
-        assertEquals("fabric server init --port 7 --pool6 none with no token", said("manager", options));
+        assertEquals("fabric server init --port 7 --pool6 none with no token", output("manager", options));
 
-        Files.writeString(folder.resolve("data").resolve("settings.json"), "{}");
-        assertEquals("fabric server run --port 7 with no token", said("manager", options));
+        Files.writeString(tempDir.resolve("data").resolve("settings.json"), "{}");
+        assertEquals("fabric server run --port 7 with no token", output("manager", options));
     }
 
     @Test
-    void founderThatLostItsDataJoinsWhereThereIsToken() throws Exception {
-        Files.writeString(folder.resolve("token"), "the-token\n");
-        assertEquals("fabric server join --name m-0 with the-token", said("manager", pod("m-0")));
+    void firstPodWithoutDataJoinsIfTokenExists() throws Exception {
+        Files.writeString(tempDir.resolve("token"), "the-token\n");
+        assertEquals("fabric server join --name m-0 with the-token", output("manager", podEnvironment("m-0")));
     }
 
     @Test
-    void nodeWithDataRunsWithoutToken() throws Exception {
-        Files.writeString(folder.resolve("data").resolve("settings.json"), "{}");
-        assertEquals("fabric server run with no token", said("manager", pod("m-1")));
-        Files.writeString(folder.resolve("data").resolve("node.json"), "{}");
+    void nodeWithExistingDataRunsWithoutToken() throws Exception {
+        Files.writeString(tempDir.resolve("data").resolve("settings.json"), "{}");
+        assertEquals("fabric server run with no token", output("manager", podEnvironment("m-1")));
+        Files.writeString(tempDir.resolve("data").resolve("node.json"), "{}");
         assertEquals(
                 "fabric peer run with no token",
-                said(
+                output(
                         "agent",
-                        Map.of("FABRIC_TOKEN_FILE", folder.resolve("token").toString())));
+                        Map.of("FABRIC_TOKEN_FILE", tempDir.resolve("token").toString())));
     }
 }

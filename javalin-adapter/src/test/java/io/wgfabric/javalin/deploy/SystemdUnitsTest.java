@@ -15,60 +15,64 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the units with {@code systemd-analyze}, from Debian's package {@code systemd}. */
+/** Validates the systemd units with {@code systemd-analyze}, from Debian's {@code systemd} package. */
 @Timeout(120)
 @Tag("interop")
 class SystemdUnitsTest {
-    /** The exposure that {@code deploy/systemd/README.md} tells, in tenths; 100 is a service with no limit at all. */
-    private static final String EXPOSURE = "27";
+    /**
+     * The exposure score documented in {@code deploy/systemd/README.md}, in tenths. An unrestricted service scores 100.
+     */
+    private static final String MAX_EXPOSURE = "27";
 
-    private static final Path FOLDER = Path.of("target", "systemd");
+    private static final Path WORK_DIR = Path.of("target", "systemd");
 
-    /** Writes a unit whose command is the one in the sources, and in which another line may take the place of one. */
-    private static Path unit(String name, String line, String instead) throws IOException {
+    /** Writes a copy of a unit that runs the start script from the source tree, with one line replaced. */
+    private static Path writeUnit(String name, String line, String replacement) throws IOException {
         String text = Files.readString(Path.of("..", "deploy", "systemd", name));
         assertTrue(text.contains("\n" + line + "\n"), name + " has no line " + line);
         Path launcher = Path.of("..", "deploy", "start").toRealPath();
         return Files.writeString(
-                Files.createDirectories(FOLDER).resolve(name),
-                text.replace("\n" + line + "\n", "\n" + instead + "\n")
+                Files.createDirectories(WORK_DIR).resolve(name),
+                text.replace("\n" + line + "\n", "\n" + replacement + "\n")
                         .replace("/usr/share/wgfabric/start", launcher.toString()));
     }
 
-    private record Said(int status, String text) {}
+    private record ProcessResult(int status, String output) {}
 
-    private static Said analyze(String... arguments) throws IOException, InterruptedException {
+    private static ProcessResult analyze(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("systemd-analyze"));
         command.addAll(List.of(arguments));
-        Path printed = FOLDER.resolve(arguments[0] + ".txt");
+        Path outputFile = WORK_DIR.resolve(arguments[0] + ".txt");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(printed.toFile())
+                .redirectOutput(outputFile.toFile())
                 .start();
-        boolean ended = process.waitFor(60, TimeUnit.SECONDS);
+        boolean finished = process.waitFor(60, TimeUnit.SECONDS);
         process.destroyForcibly();
-        assertTrue(ended, Files.readString(printed));
-        return new Said(process.exitValue(), Files.readString(printed));
+        assertTrue(finished, Files.readString(outputFile));
+        return new ProcessResult(process.exitValue(), Files.readString(outputFile));
     }
 
-    private static Said verify(Path unit) throws IOException, InterruptedException {
+    private static ProcessResult verify(Path unit) throws IOException, InterruptedException {
         return analyze("verify", "--man=no", "--recursive-errors=no", unit.toString());
     }
 
-    private static int exposed(Path unit) throws IOException, InterruptedException {
-        return analyze("security", "--no-pager", "--offline=true", "--threshold=" + EXPOSURE, unit.toString())
+    private static int securityExitStatus(Path unit) throws IOException, InterruptedException {
+        return analyze("security", "--no-pager", "--offline=true", "--threshold=" + MAX_EXPOSURE, unit.toString())
                 .status();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"fabric-manager.service", "fabric-agent.service"})
-    void unitIsValidAndExposedAsTheDocumentSays(String name) throws Exception {
-        Path whole = unit(name, "KillMode=process", "KillMode=process");
-        assertEquals(new Said(0, ""), verify(whole));
-        assertEquals(0, exposed(whole), "more than " + EXPOSURE + " tenths");
+    void unitIsValidAndWithinDocumentedExposure(String name) throws Exception {
+        Path intact = writeUnit(name, "KillMode=process", "KillMode=process");
+        assertEquals(new ProcessResult(0, ""), verify(intact));
+        assertEquals(0, securityExitStatus(intact), "more than " + MAX_EXPOSURE + " tenths");
 
-        assertNotEquals(0, exposed(unit(name, "NoNewPrivileges=yes", "")), "each line counts");
+        assertNotEquals(0, securityExitStatus(writeUnit(name, "NoNewPrivileges=yes", "")), "each line counts");
         assertNotEquals(
-                "", verify(unit(name, "KillMode=process", "KillMod=process")).text(), "a misspelt line is found");
+                "",
+                verify(writeUnit(name, "KillMode=process", "KillMod=process")).output(),
+                "a misspelt line is found");
     }
 }

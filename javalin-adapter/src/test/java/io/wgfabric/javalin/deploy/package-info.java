@@ -1,4 +1,4 @@
-/** Tests the files in {@code deploy}. */
+/** Tests for the deployment files in {@code deploy}. */
 @NullMarked
 package io.wgfabric.javalin.deploy;
 

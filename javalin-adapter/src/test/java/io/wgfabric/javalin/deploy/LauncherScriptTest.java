@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how the script {@code fabric} starts Java, with a fake Java that prints its arguments. */
+/** Tests how the {@code fabric} launcher script starts the JVM, using a fake {@code java} that prints its arguments. */
 @Timeout(60)
-class LauncherTest {
+class LauncherScriptTest {
     @TempDir
     private Path home;
 
@@ -34,7 +34,7 @@ class LauncherTest {
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    private String started(String... arguments) throws IOException, InterruptedException {
+    private String launch(String... arguments) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of("/bin/sh", home.resolve("fabric").toString()));
         command.addAll(List.of(arguments));
@@ -42,26 +42,27 @@ class LauncherTest {
         builder.environment().put("JAVA_HOME", home.toString());
         builder.environment().put("FABRIC_BUILD", "never");
         builder.environment().remove("FABRIC_TOKEN");
-        Path said = home.resolve("said");
-        Process process =
-                builder.redirectErrorStream(true).redirectOutput(said.toFile()).start();
-        boolean ended = process.waitFor(20, TimeUnit.SECONDS);
+        Path output = home.resolve("said");
+        Process process = builder.redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        boolean finished = process.waitFor(20, TimeUnit.SECONDS);
         process.destroyForcibly();
-        assertTrue(ended);
-        return Files.readString(said).strip();
+        assertTrue(finished);
+        return Files.readString(output).strip();
     }
 
     @Test
-    void whoJoinsHasItsTokenInTheEnvironmentAndNotInTheListOfProcesses() throws Exception {
-        assertEquals("peer join --name web 1, token abc", started("peer", "join", "--token", "abc", "--name", "web 1"));
-        assertEquals("server join --name m2, token abc", started("server", "join", "--name", "m2", "--token=abc"));
-        assertEquals("peer join, token none", started("peer", "join"));
-        assertEquals("token create --role peer, token none", started("token", "create", "--role", "peer"));
+    void passesJoinTokenInEnvironmentInsteadOfArguments() throws Exception {
+        assertEquals("peer join --name web 1, token abc", launch("peer", "join", "--token", "abc", "--name", "web 1"));
+        assertEquals("server join --name m2, token abc", launch("server", "join", "--name", "m2", "--token=abc"));
+        assertEquals("peer join, token none", launch("peer", "join"));
+        assertEquals("token create --role peer, token none", launch("token", "create", "--role", "peer"));
     }
 
     @Test
-    void tokenWithoutValueIsToldAndStartsNothing() throws Exception {
+    void rejectsTokenOptionWithoutValue() throws Exception {
         assertEquals(
-                "fabric: --token needs a value; 'fabric token create' prints it", started("peer", "join", "--token"));
+                "fabric: --token needs a value; 'fabric token create' prints it", launch("peer", "join", "--token"));
     }
 }
