@@ -2,7 +2,7 @@ package io.wgfabric.javalin.cli;
 
 import io.wgfabric.javalin.doctor.Doctor;
 import io.wgfabric.javalin.doctor.Finding;
-import io.wgfabric.javalin.doctor.Finding.Result;
+import io.wgfabric.javalin.doctor.Finding.Severity;
 import io.wgfabric.javalin.doctor.PairChecks;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -49,16 +49,16 @@ final class DoctorCommand implements Callable<Integer> {
             throw new IOException("a pair has two nodes: fabric doctor " + pair.get(0) + " OTHER");
         }
         List<Finding> findings = pair.isEmpty()
-                ? Doctor.look(
+                ? Doctor.diagnose(
                         client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
-                : PairChecks.look(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
+                : PairChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
         printer.print(toJson(findings), () -> format(findings));
-        return findings.stream().anyMatch(finding -> finding.result() == Result.FAILED) ? 1 : 0;
+        return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;
     }
 
-    private PairChecks.End fetchNode(String node) throws IOException {
+    private PairChecks.PairMember fetchNode(String node) throws IOException {
         String path = "/v1/nodes/" + ClientOptions.encode(node);
-        return new PairChecks.End(client.call("GET", path, null), client.list(path + "/pairs"));
+        return new PairChecks.PairMember(client.call("GET", path, null), client.list(path + "/pairs"));
     }
 
     private static ArrayNode toJson(List<Finding> findings) {
@@ -66,9 +66,9 @@ final class DoctorCommand implements Callable<Integer> {
         for (Finding finding : findings) {
             rows.addObject()
                     .put("check", finding.check())
-                    .put("result", finding.result().text().toLowerCase(Locale.ROOT))
-                    .put("found", finding.found())
-                    .put("mend", finding.mend());
+                    .put("result", finding.severity().label().toLowerCase(Locale.ROOT))
+                    .put("found", finding.message())
+                    .put("mend", finding.remedy());
         }
         return rows;
     }
@@ -76,25 +76,25 @@ final class DoctorCommand implements Callable<Integer> {
     static String format(List<Finding> findings) {
         TextTable table = new TextTable("CHECK", "RESULT", "WHAT TO DO").withMaxWidth(MAX_WIDTH);
         // Checks run from the host outward, so the first failure is the likely cause of the others.
-        Comparator<Finding> worstFirst = Comparator.comparing(Finding::result).reversed();
+        Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
                     finding.check(),
-                    switch (finding.result()) {
-                        case OK -> AnsiColor.GREEN.of(finding.result().text());
-                        case WARNING -> AnsiColor.YELLOW.of(finding.result().text());
-                        case FAILED -> AnsiColor.RED.of(finding.result().text());
+                    switch (finding.severity()) {
+                        case OK -> AnsiColor.GREEN.of(finding.severity().label());
+                        case WARNING -> AnsiColor.YELLOW.of(finding.severity().label());
+                        case FAILED -> AnsiColor.RED.of(finding.severity().label());
                     },
-                    finding.line());
+                    finding.summary());
         }
-        long failures = count(findings, Result.FAILED);
-        long warnings = count(findings, Result.WARNING);
+        long failures = count(findings, Severity.FAILED);
+        long warnings = count(findings, Severity.WARNING);
         String summary =
                 failures + warnings == 0 ? "Nothing is wrong." : failures + " failed, " + warnings + " to look at.";
         return table + "\n" + summary + "\n";
     }
 
-    private static long count(List<Finding> findings, Result result) {
-        return findings.stream().filter(finding -> finding.result() == result).count();
+    private static long count(List<Finding> findings, Severity result) {
+        return findings.stream().filter(finding -> finding.severity() == result).count();
     }
 }

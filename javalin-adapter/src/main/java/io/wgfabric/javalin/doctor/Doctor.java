@@ -11,10 +11,10 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.javalin.doctor.ManagerChecks.Sight;
-import io.wgfabric.javalin.doctor.NodeChecks.Holder;
-import io.wgfabric.javalin.doctor.NodeChecks.Under;
-import io.wgfabric.javalin.doctor.NodeChecks.Wire;
+import io.wgfabric.javalin.doctor.ManagerChecks.ManagerReport;
+import io.wgfabric.javalin.doctor.NodeChecks.InterfaceState;
+import io.wgfabric.javalin.doctor.NodeChecks.PortOwner;
+import io.wgfabric.javalin.doctor.NodeChecks.UnderlayPath;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.HostPort;
 import io.wgfabric.manager.server.ManagerClients;
@@ -31,54 +31,56 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Checks this machine, the node on it, and the managers that it knows. It changes nothing and takes some seconds. */
+/** Runs read-only diagnostics on this host, its node and the managers that it knows. A run takes a few seconds. */
 public final class Doctor {
-    private static final int MOST_PATHS = 3;
+    private static final int MAX_MTU_PATHS = 3;
 
     private final InstantSource clock;
-    private final List<Finding> found = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
 
     private Doctor(InstantSource clock) {
         this.clock = clock;
     }
 
     /**
-     * Runs all checks that make sense here.
+     * Runs all applicable checks.
      *
-     * @param data the folder where a node may live
-     * @param operator an operator's file; where there is one and no node, this machine is an operator's and needs
-     *     nothing
-     * @param always whether the managers are asked with that file even where there is a node
+     * @param dataDir the data directory, which may contain a node
+     * @param operatorFile an operator credential file; with one and no node, this host is a workstation and host checks
+     *     are skipped
+     * @param preferOperator whether to query the managers with that credential even if there is a node
      */
-    public static List<Finding> look(Path data, @Nullable Path operator, boolean always, InstantSource clock) {
+    public static List<Finding> diagnose(
+            Path dataDir, @Nullable Path operatorFile, boolean preferOperator, InstantSource clock) {
         Doctor doctor = new Doctor(clock);
-        doctor.look(data, operator, always);
-        return List.copyOf(doctor.found);
+        doctor.diagnose(dataDir, operatorFile, preferOperator);
+        return List.copyOf(doctor.findings);
     }
 
-    private void look(Path data, @Nullable Path operator, boolean always) {
-        Place place;
+    private void diagnose(Path dataDir, @Nullable Path operatorFile, boolean preferOperator) {
+        NodeInstallation installation;
         try {
-            place = Place.of(data);
+            installation = NodeInstallation.load(dataDir);
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("data", data + " cannot be read", String.valueOf(e.getMessage())));
-            place = new Place(data, null, null);
+            add(Finding.failed("data", dataDir + " cannot be read", String.valueOf(e.getMessage())));
+            installation = new NodeInstallation(dataDir, null, null);
         }
-        if (place.node() != null || operator == null) {
-            host(place);
+        if (installation.node() != null || operatorFile == null) {
+            checkHost(installation);
         }
-        if (place.node() == null && operator == null) {
-            ports();
+        if (installation.node() == null && operatorFile == null) {
+            checkDefaultPorts();
         }
-        if (place.node() != null) {
-            node(place, place.node());
+        if (installation.node() != null) {
+            checkNode(installation, installation.node());
         }
         try {
-            ManagerClients.ClientWithTrust way = operator != null && (always || place.node() == null)
-                    ? ManagerClients.forOperatorWithTrust(operator)
-                    : way(place);
-            if (way != null) {
-                managers(place, way);
+            ManagerClients.ClientWithTrust connection =
+                    operatorFile != null && (preferOperator || installation.node() == null)
+                            ? ManagerClients.forOperatorWithTrust(operatorFile)
+                            : connect(installation);
+            if (connection != null) {
+                checkManagers(installation, connection);
             }
         } catch (IOException | CryptoException e) {
             add(Finding.failed("manager", "none can be asked", String.valueOf(e.getMessage())));
@@ -86,76 +88,79 @@ public final class Doctor {
     }
 
     private void add(Finding finding) {
-        found.add(finding);
+        findings.add(finding);
     }
 
-    private static ManagerClients.@Nullable ClientWithTrust way(Place place) throws IOException {
-        NodeStore node = place.node();
+    private static ManagerClients.@Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
+        NodeStore node = installation.node();
         if (node == null) {
             return null;
         }
-        return place.settings() == null
+        return installation.settings() == null
                 ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
-                : ManagerClients.forDataDirectoryWithTrust(place.folder());
+                : ManagerClients.forDataDirectoryWithTrust(installation.dataDir());
     }
 
-    private void host(Place place) {
-        add(HostChecks.rights(HostProbe.rights(), place.tunnel()));
-        if (place.tunnel()) {
-            WireGuardBackends.HostCapabilities means =
+    private void checkHost(NodeInstallation installation) {
+        add(HostChecks.checkPrivileges(HostProbe.privileges(), installation.hasTunnel()));
+        if (installation.hasTunnel()) {
+            WireGuardBackends.HostCapabilities capabilities =
                     WireGuardBackends.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
-            found.addAll(HostChecks.programs(means));
-            if (!means.hasKernelSupport()) {
-                add(HostChecks.watchers(HostProbe.watchers(HostChecks.WATCHERS)));
+            findings.addAll(HostChecks.checkPrograms(capabilities));
+            if (!capabilities.hasKernelSupport()) {
+                add(HostChecks.checkInotify(
+                        HostProbe.availableInotifyInstances(HostChecks.REQUIRED_INOTIFY_INSTANCES)));
             }
         }
         try {
-            add(HostChecks.disk(place.folder(), HostProbe.free(place.folder())));
-            if (place.node() != null) {
-                found.addAll(HostChecks.modes(HostProbe.modes(place.closed())));
+            add(HostChecks.checkDisk(installation.dataDir(), HostProbe.freeBytes(installation.dataDir())));
+            if (installation.node() != null) {
+                findings.addAll(HostChecks.checkPermissions(HostProbe.fileModes(installation.privatePaths())));
             }
         } catch (IOException e) {
-            add(Finding.failed("disk", place.folder() + " cannot be looked at", String.valueOf(e.getMessage())));
+            add(Finding.failed(
+                    "disk", installation.dataDir() + " cannot be looked at", String.valueOf(e.getMessage())));
         }
     }
 
     /** Checks the ports that a new node would use. */
-    private void ports() {
-        udp(ServerSettings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
-        udp(ServerSettings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
-        tcp(ServerSettings.DEFAULT_PORT, "--port");
-        tcp(ServerSettings.DEFAULT_REPLICATION_PORT, "--replication-port");
+    private void checkDefaultPorts() {
+        checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
+        checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
+        checkTcpPort(ServerSettings.DEFAULT_PORT, "--port");
+        checkTcpPort(ServerSettings.DEFAULT_REPLICATION_PORT, "--replication-port");
     }
 
-    private void udp(int port, String option) {
-        add(NodeChecks.free(port + "/udp", option, HostProbe.isUdpTaken(port)));
+    private void checkUdpPort(int port, String option) {
+        add(NodeChecks.checkPortAvailable(port + "/udp", option, HostProbe.isUdpPortInUse(port)));
     }
 
-    private void tcp(int port, String option) {
-        add(NodeChecks.free(port + "/tcp", option, HostProbe.isTcpTaken(port)));
+    private void checkTcpPort(int port, String option) {
+        add(NodeChecks.checkPortAvailable(port + "/tcp", option, HostProbe.isTcpPortInUse(port)));
     }
 
-    private void node(Place place, NodeStore node) {
+    private void checkNode(NodeInstallation installation, NodeStore node) {
         try {
             X509Certificate certificate = node.certificate();
             Instant now = clock.instant();
-            add(NodeChecks.certificate(
+            add(NodeChecks.checkCertificate(
                     certificate.getNotBefore().toInstant(),
                     certificate.getNotAfter().toInstant(),
                     now,
-                    CertificateRenewalPolicy.isNotYetValid(certificate, now) ? apart(place) : null,
-                    place.start()));
+                    CertificateRenewalPolicy.isNotYetValid(certificate, now) ? clockOffset(installation) : null,
+                    installation.startCommand()));
             NodeStore.Identity identity = node.identity();
-            ServerSettings settings = place.settings();
+            ServerSettings settings = installation.settings();
             if (settings != null) {
-                listening(settings, place);
+                checkManagerPorts(settings, installation);
             }
             if (identity.interfaceName() != null && node.netmap().isPresent()) {
                 String name = identity.interfaceName();
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
-                add(NodeChecks.wire(
-                        new Wire(name, HostProbe.hasInterface(name), port, HostProbe.isUdpTaken(port)), place.start()));
-                way(node, identity, place.start());
+                add(NodeChecks.checkInterface(
+                        new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port)),
+                        installation.startCommand()));
+                connect(node, identity, installation.startCommand());
             }
         } catch (IOException | RuntimeException e) {
             add(Finding.failed("node", "its files cannot be read", String.valueOf(e.getMessage())));
@@ -163,129 +168,143 @@ public final class Doctor {
     }
 
     /**
-     * Returns how far a manager's clock is ahead of this machine's, by the first manager that tells its time; null if
-     * none does.
+     * Returns how far the first responding manager's clock is ahead of the local clock, or null if none reports its
+     * time.
      */
-    private @Nullable Duration apart(Place place) throws IOException {
-        ManagerClients.ClientWithTrust way = way(place);
-        if (way == null) {
+    private @Nullable Duration clockOffset(NodeInstallation installation) throws IOException {
+        ManagerClients.ClientWithTrust connection = connect(installation);
+        if (connection == null) {
             return null;
         }
-        ManagerClock clocks = new ManagerClock(way.trust(), clock);
-        return way.client().managers().stream()
-                .flatMap(manager -> clocks.ahead(manager).stream())
+        ClockOffsetProbe clocks = new ClockOffsetProbe(connection.trust(), clock);
+        return connection.client().managers().stream()
+                .flatMap(manager -> clocks.offset(manager).stream())
                 .findFirst()
                 .orElse(null);
     }
 
-    private void listening(ServerSettings settings, Place place) throws IOException {
-        HostPort rest = settings.localAddress();
-        boolean serves = ConnectivityProbe.acceptsTcp(rest) && isThisCluster(place, rest);
-        Holder holder =
-                serves ? Holder.THIS_MANAGER : ConnectivityProbe.acceptsTcp(rest) ? Holder.ANOTHER : Holder.NOBODY;
-        add(NodeChecks.listens(settings.port(), "--port", holder));
-        boolean replicates = ConnectivityProbe.acceptsTcp(new HostPort(rest.host(), settings.replicationPort()));
+    private void checkManagerPorts(ServerSettings settings, NodeInstallation installation) throws IOException {
+        HostPort api = settings.localAddress();
+        boolean apiServing = ConnectivityProbe.acceptsTcp(api) && isThisCluster(installation, api);
+        PortOwner apiOwner = apiServing
+                ? PortOwner.THIS_MANAGER
+                : ConnectivityProbe.acceptsTcp(api) ? PortOwner.OTHER_PROCESS : PortOwner.NONE;
+        add(NodeChecks.checkListener(settings.port(), "--port", apiOwner));
+        boolean replicationOpen = ConnectivityProbe.acceptsTcp(new HostPort(api.host(), settings.replicationPort()));
         // A manager opens and closes both ports together.
-        Holder second = !replicates ? Holder.NOBODY : serves ? Holder.THIS_MANAGER : Holder.ANOTHER;
-        add(NodeChecks.listens(settings.replicationPort(), "--replication-port", second));
-        for (String other : ManagerClients.otherReplicationAddresses(place.folder())) {
-            boolean open = ConnectivityProbe.acceptsTcp(HostPort.parse(other, ServerSettings.DEFAULT_REPLICATION_PORT));
-            add(NodeChecks.reaches(other, open));
+        PortOwner replicationOwner =
+                !replicationOpen ? PortOwner.NONE : apiServing ? PortOwner.THIS_MANAGER : PortOwner.OTHER_PROCESS;
+        add(NodeChecks.checkListener(settings.replicationPort(), "--replication-port", replicationOwner));
+        for (String address : ManagerClients.otherReplicationAddresses(installation.dataDir())) {
+            boolean reachable =
+                    ConnectivityProbe.acceptsTcp(HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT));
+            add(NodeChecks.checkReplication(address, reachable));
         }
     }
 
-    private boolean isThisCluster(Place place, HostPort rest) throws IOException {
-        return new ManagerClock(
-                        ManagerClients.forDataDirectoryWithTrust(place.folder()).trust(), clock)
-                .ahead(rest.toString())
+    private boolean isThisCluster(NodeInstallation installation, HostPort api) throws IOException {
+        return new ClockOffsetProbe(
+                        ManagerClients.forDataDirectoryWithTrust(installation.dataDir())
+                                .trust(),
+                        clock)
+                .offset(api.toString())
                 .isPresent();
     }
 
-    private void managers(Place place, ManagerClients.ClientWithTrust way) throws IOException {
-        List<Sight> sights = new ManagerProbe(way.client(), way.trust(), clock).look();
-        for (Sight sight : sights) {
-            boolean silent = sight.trouble() != null && sight.trouble().slug().equals("unreachable");
-            Optional<String> tunnel = silent
-                    ? HostProbe.tunnelTo(HostPort.parse(sight.at(), ServerSettings.DEFAULT_PORT)
+    private void checkManagers(NodeInstallation installation, ManagerClients.ClientWithTrust connection)
+            throws IOException {
+        List<ManagerReport> reports = new ManagerProbe(connection.client(), connection.trust(), clock).probeAll();
+        for (ManagerReport report : reports) {
+            boolean unreachable =
+                    report.error() != null && report.error().slug().equals("unreachable");
+            Optional<String> tunnel = unreachable
+                    ? HostProbe.vpnInterfaceFor(HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
                             .host())
                     : Optional.empty();
-            add(tunnel.map(link -> ManagerChecks.swallowed(sight, link)).orElseGet(() -> ManagerChecks.answers(sight)));
-            if (sight.status() != null || sight.ahead() != null) {
-                add(ManagerChecks.clock(sight));
+            add(tunnel.map(link -> ManagerChecks.unreachableThroughVpn(report, link))
+                    .orElseGet(() -> ManagerChecks.checkReachability(report)));
+            if (report.status() != null || report.clockOffset() != null) {
+                add(ManagerChecks.checkClock(report));
             }
         }
-        found.addAll(ManagerChecks.time(sights));
-        found.addAll(ManagerChecks.state(sights));
-        found.addAll(ManagerChecks.versions(sights));
-        NodeStore node = place.node();
+        findings.addAll(ManagerChecks.checkClusterTime(reports));
+        findings.addAll(ManagerChecks.checkState(reports));
+        findings.addAll(ManagerChecks.checkVersions(reports));
+        NodeStore node = installation.node();
         if (node == null) {
             return;
         }
         NodeStore.Identity identity = node.identity();
-        if (sights.stream().anyMatch(sight -> sight.status() != null)) {
-            standing(place, identity, way.client());
+        if (reports.stream().anyMatch(report -> report.status() != null)) {
+            checkNodeStatus(installation, identity, connection.client());
         }
         if (identity.interfaceName() != null) {
-            neighbours(sights);
-            paths(identity.interfaceName(), sights);
+            checkNeighborLimits(reports);
+            checkPathMtus(identity.interfaceName(), reports);
         }
     }
 
-    private void way(NodeStore node, NodeStore.Identity identity, String start) {
+    private void connect(NodeStore node, NodeStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalStatus.netmap(node, identity);
-            add(NodeChecks.way(
+            add(NodeChecks.checkRouting(
                     String.valueOf(identity.interfaceName()),
                     LocalStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
-            GatewaySettings shared = netmap.gateways();
-            if (shared != null
+            GatewaySettings gateways = netmap.gateways();
+            if (gateways != null
                     && netmap.member(identity.node())
                             .filter(Netmap.Member::isGateway)
                             .isPresent()) {
                 String name = WireGuardBackends.deviceInterface(String.valueOf(identity.interfaceName()));
-                add(NodeChecks.wire(
-                        new Wire(
-                                name, HostProbe.hasInterface(name), shared.port(), HostProbe.isUdpTaken(shared.port())),
-                        start));
+                add(NodeChecks.checkInterface(
+                        new InterfaceState(
+                                name,
+                                HostProbe.hasInterface(name),
+                                gateways.port(),
+                                HostProbe.isUdpPortInUse(gateways.port())),
+                        startCommand));
             }
             if (netmap.member(identity.node()).map(Netmap.Member::routes).isPresent()) {
-                HostProbe.features().forEach((link, features) -> found.addAll(HostChecks.offloads(link, features)));
+                HostProbe.offloadFeatures()
+                        .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
             }
-            LocalStatus.firewallConflicts(netmap, identity).forEach(obstacle -> add(NodeChecks.firewall(obstacle)));
+            LocalStatus.firewallConflicts(netmap, identity)
+                    .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
         } catch (IOException e) {
             add(Finding.failed("way", "this node has no configuration", String.valueOf(e.getMessage())));
         }
     }
 
-    private void neighbours(List<Sight> sights) {
-        int nodes = sights.stream()
-                .map(Sight::status)
+    private void checkNeighborLimits(List<ManagerReport> reports) {
+        int nodes = reports.stream()
+                .map(ManagerReport::status)
                 .filter(Objects::nonNull)
                 .mapToInt(status -> status.at("/nodes/total").asInt())
                 .max()
                 .orElse(0);
-        found.addAll(HostChecks.neighbours(nodes, HostProbe.neighbourLimits()));
+        findings.addAll(HostChecks.checkNeighborLimits(nodes, HostProbe.neighborLimits()));
     }
 
-    private void standing(Place place, NodeStore.Identity identity, ControlClient client) {
+    private void checkNodeStatus(NodeInstallation installation, NodeStore.Identity identity, ControlClient client) {
         try {
-            String text = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
-            add(ManagerChecks.standing(Json.mapper().readTree(text), place.start()));
+            String body = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
+            add(ManagerChecks.checkNodeStatus(Json.mapper().readTree(body), installation.startCommand()));
         } catch (ControlException e) {
             add(Finding.failed("node", "the managers say nothing of it", String.valueOf(e.getMessage())));
         }
     }
 
-    private void paths(String interfaceName, List<Sight> sights) {
-        List<Under> unders = sights.stream()
-                .map(sight ->
-                        HostPort.parse(sight.at(), ServerSettings.DEFAULT_PORT).host())
+    private void checkPathMtus(String interfaceName, List<ManagerReport> reports) {
+        List<UnderlayPath> underlays = reports.stream()
+                .map(report -> HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
+                        .host())
                 .distinct()
-                .flatMap(host -> HostProbe.under(interfaceName, host).stream())
-                .limit(MOST_PATHS)
+                .flatMap(host -> HostProbe.underlayPath(interfaceName, host).stream())
+                .limit(MAX_MTU_PATHS)
                 .toList();
-        for (Under under : unders) {
-            add(NodeChecks.mtu(under, under.largest() > under.linkMtu() ? null : HostProbe.send(under)));
+        for (UnderlayPath underlay : underlays) {
+            add(NodeChecks.checkMtu(
+                    underlay, underlay.maxPacketSize() > underlay.linkMtu() ? null : HostProbe.probeMtu(underlay)));
         }
     }
 }

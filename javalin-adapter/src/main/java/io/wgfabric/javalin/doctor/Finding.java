@@ -1,46 +1,46 @@
 package io.wgfabric.javalin.doctor;
 
 /**
- * The result of one check.
+ * The result of one diagnostic check.
  *
- * @param check one or two words
- * @param found what the check has found, one line
- * @param mend what to do about it; empty if nothing is to be done
+ * @param check the short name of the check
+ * @param message a one-line description of the result
+ * @param remedy the suggested fix; empty if none is needed
  */
-public record Finding(String check, Result result, String found, String mend) {
+public record Finding(String check, Severity severity, String message, String remedy) {
 
     /** The severity of a finding. */
-    public enum Result {
+    public enum Severity {
         OK("ok"),
-        /** It works now, but may soon fail. */
+        /** Working now, but may fail soon. */
         WARNING("warn"),
         FAILED("FAILED");
 
-        private final String text;
+        private final String label;
 
-        Result(String text) {
-            this.text = text;
+        Severity(String label) {
+            this.label = label;
         }
 
-        public String text() {
-            return text;
+        public String label() {
+            return label;
         }
     }
 
-    static Finding ok(String check, String found) {
-        return new Finding(check, Result.OK, found, "");
+    static Finding ok(String check, String message) {
+        return new Finding(check, Severity.OK, message, "");
     }
 
-    static Finding warning(String check, String found, String mend) {
-        return new Finding(check, Result.WARNING, found, mend);
+    static Finding warning(String check, String message, String remedy) {
+        return new Finding(check, Severity.WARNING, message, remedy);
     }
 
-    static Finding failed(String check, String found, String mend) {
-        return new Finding(check, Result.FAILED, found, mend);
+    static Finding failed(String check, String message, String remedy) {
+        return new Finding(check, Severity.FAILED, message, remedy);
     }
 
-    /** Returns the finding as one line for people. */
-    public String line() {
-        return mend.isEmpty() ? found : found + ": " + mend;
+    /** Returns the message and the remedy as one line. */
+    public String summary() {
+        return remedy.isEmpty() ? message : message + ": " + remedy;
     }
 }

@@ -15,112 +15,116 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
 
-/** Checks what a machine needs for any node. Pure. */
+/** Diagnostic checks for the prerequisites of any node's host. All methods are pure functions. */
 final class HostChecks {
-    /** The least free disk space, in bytes. A snapshot of a large cluster still fits into it, beside its log. */
-    static final long LEAST_FREE = 100L << 20;
+    /** The minimum free disk space, enough for a large cluster's snapshot and its log. */
+    static final long MIN_FREE_BYTES = 100L << 20;
 
-    static final long LITTLE_FREE = 500L << 20;
+    static final long LOW_FREE_BYTES = 500L << 20;
 
-    /** The instances of inotify that a node needs: it has two interfaces while its keys rotate. */
-    static final int WATCHERS = 2;
+    /** A node has two interfaces during key rotation, and each needs an inotify instance. */
+    static final int REQUIRED_INOTIFY_INSTANCES = 2;
 
-    private static final Set<PosixFilePermission> OTHERS =
+    private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS =
             EnumSet.range(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_EXECUTE);
-    private static final Set<PosixFilePermission> CHANGES =
+    private static final Set<PosixFilePermission> NON_OWNER_WRITE =
             EnumSet.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
 
-    /** The version that wireguard-go with segmentation offloads tells, also the one that Debian calls 0.0.20231211. */
-    private static final String WITH_OFFLOADS = "v0.0.20230223";
+    /** The version reported by wireguard-go builds with segmentation offloads, including Debian's 0.0.20231211. */
+    private static final String FIRST_OFFLOAD_VERSION = "v0.0.20230223";
 
     private HostChecks() {}
 
-    /** A file or folder and its access rights. */
-    record Mode(Path path, boolean folder, Set<PosixFilePermission> rights) {}
+    /** The POSIX permissions of a file or directory. */
+    record FileMode(Path path, boolean isDirectory, Set<PosixFilePermission> permissions) {}
 
-    /** @param tunnel whether the node is to have a tunnel */
-    static Finding rights(Rights have, boolean tunnel) {
+    /** @param tunnel whether the node has, or will have, a WireGuard interface */
+    static Finding checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
             return ok("root", "a manager without a tunnel needs no right of the system");
         }
-        if (have.netAdmin()) {
-            return ok("root", have.user() == 0 ? "this is root" : "user " + have.user() + " may make interfaces");
+        if (privileges.netAdmin()) {
+            return ok(
+                    "root",
+                    privileges.uid() == 0 ? "this is root" : "user " + privileges.uid() + " may make interfaces");
         }
-        return have.user() == 0
+        return privileges.uid() == 0
                 ? failed(
                         "root",
                         "root may not make interfaces here (CAP_NET_ADMIN)",
                         "give the container that right, with --cap-add NET_ADMIN")
                 : failed(
-                        "root", "this is user " + have.user() + ", not root", "repeat it as root, and run the node so");
+                        "root",
+                        "this is user " + privileges.uid() + ", not root",
+                        "repeat it as root, and run the node so");
     }
 
-    static List<Finding> programs(WireGuardBackends.HostCapabilities means) {
-        List<Finding> found = new ArrayList<>();
-        found.add(
-                means.hasIp()
+    static List<Finding> checkPrograms(WireGuardBackends.HostCapabilities capabilities) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(
+                capabilities.hasIp()
                         ? ok("ip", "installed")
                         : failed("ip", "the program ip is not installed", "install the package iproute2"));
-        if (means.hasWg()) {
-            found.add(ok("wg", "installed"));
-        } else if (means.hasKernelSupport()) {
-            found.add(failed("wg", "the program wg is not installed", "install the package wireguard-tools"));
+        if (capabilities.hasWg()) {
+            findings.add(ok("wg", "installed"));
+        } else if (capabilities.hasKernelSupport()) {
+            findings.add(failed("wg", "the program wg is not installed", "install the package wireguard-tools"));
         } else {
-            found.add(warning(
+            findings.add(warning(
                     "wg",
                     "the program wg is not installed, so nobody can look at the interface",
                     "install the package wireguard-tools"));
         }
-        found.addAll(wireGuard(means));
-        return found;
+        findings.addAll(checkWireGuard(capabilities));
+        return findings;
     }
 
-    private static List<Finding> wireGuard(WireGuardBackends.HostCapabilities means) {
-        if (means.hasKernelSupport()) {
+    private static List<Finding> checkWireGuard(WireGuardBackends.HostCapabilities capabilities) {
+        if (capabilities.hasKernelSupport()) {
             return List.of(ok("wireguard", "the kernel has it"));
         }
-        Finding program = means.hasUserspace()
-                ? userspace(means)
+        Finding program = capabilities.hasUserspace()
+                ? checkUserspace(capabilities)
                 : failed(
                         "wireguard",
-                        "the kernel has none, and " + means.implementation() + " is not installed",
+                        "the kernel has none, and " + capabilities.implementation() + " is not installed",
                         "modprobe wireguard, or install the package wireguard-go");
-        Finding device = means.hasTun()
+        Finding device = capabilities.hasTun()
                 ? ok("tun", "/dev/net/tun is there")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
         return List.of(program, device);
     }
 
-    private static Finding userspace(WireGuardBackends.HostCapabilities means) {
-        boolean known = means.version().matches("v0\\.0\\.\\d{8}");
-        boolean old = means.version().compareTo(WITH_OFFLOADS) < 0;
-        boolean needsOld = means.hasIpv6() || means.hasSecondaryAddress();
-        if (known && old && !needsOld) {
+    private static Finding checkUserspace(WireGuardBackends.HostCapabilities capabilities) {
+        boolean versionKnown = capabilities.version().matches("v0\\.0\\.\\d{8}");
+        boolean old = capabilities.version().compareTo(FIRST_OFFLOAD_VERSION) < 0;
+        boolean needsOld = capabilities.hasIpv6() || capabilities.hasSecondaryAddress();
+        if (versionKnown && old && !needsOld) {
             return warning(
                     "wireguard",
-                    "wireguard-go " + means.version() + " carries a fifth of what a newer one does",
+                    "wireguard-go " + capabilities.version() + " carries a fifth of what a newer one does",
                     "on Debian 12 add its backports, 'apt install -t bookworm-backports wireguard-go', and reboot");
         }
-        if (known && !old && needsOld) {
-            String fault = means.hasIpv6()
+        if (versionKnown && !old && needsOld) {
+            String defect = capabilities.hasIpv6()
                     ? " loses packets to peers on IPv6 while it has others on IPv4"
                     : " answers from this host's first address, also if it was asked at another one";
             return warning(
                     "wireguard",
-                    "wireguard-go " + means.version() + fault,
+                    "wireguard-go " + capabilities.version() + defect,
                     "modprobe wireguard, or install that of Debian 12 itself under the name "
                             + WireGuardBackends.WIREGUARD_GO_2022);
         }
-        return ok("wireguard", means.implementation() + " does it, since the kernel has none");
+        return ok("wireguard", capabilities.implementation() + " does it, since the kernel has none");
     }
 
     /**
-     * Checks the offloads of an interface by which a router or an exit node forwards. With them the kernel keeps UDP
-     * packets together that it forwards, as it does those of TCP.
+     * Checks UDP GRO forwarding on an interface of a subnet router or exit node. It lets the kernel coalesce forwarded
+     * UDP packets, as it does for TCP.
      *
-     * @param features what {@code ethtool -k} prints; nothing is said of an interface that cannot do it
+     * @param features the output of {@code ethtool -k}; an interface without support yields no finding
      */
-    static List<Finding> offloads(String link, String features) {
+    static List<Finding> checkOffloads(String link, String features) {
         List<String> lines = features.lines().toList();
         boolean slow = lines.contains("rx-udp-gro-forwarding: off") || lines.contains("rx-gro-list: on");
         return slow && lines.contains("generic-receive-offload: on")
@@ -132,69 +136,68 @@ final class HostChecks {
     }
 
     /**
-     * Checks the limit of inotify: each {@code wireguard-go} needs an instance, and ends at once if its user has none
-     * left.
+     * Checks the inotify instance limit. Each {@code wireguard-go} process needs an instance and exits immediately
+     * without one.
      *
-     * @param free how many of {@link #WATCHERS} this user could have
+     * @param available how many of the {@link #REQUIRED_INOTIFY_INSTANCES} this user can allocate
      */
-    static Finding watchers(int free) {
-        if (free >= WATCHERS) {
+    static Finding checkInotify(int available) {
+        if (available >= REQUIRED_INOTIFY_INSTANCES) {
             return ok("limits", "there are instances of inotify for wireguard-go");
         }
-        String mend = "raise the limit of all that this user runs: sysctl -w fs.inotify.max_user_instances=1024";
-        return free == 0
-                ? failed("limits", "no instance of inotify is left, so wireguard-go cannot start", mend)
-                : warning("limits", "one instance of inotify is left, and two are needed while keys rotate", mend);
+        String remedy = "raise the limit of all that this user runs: sysctl -w fs.inotify.max_user_instances=1024";
+        return available == 0
+                ? failed("limits", "no instance of inotify is left, so wireguard-go cannot start", remedy)
+                : warning("limits", "one instance of inotify is left, and two are needed while keys rotate", remedy);
     }
 
     /**
-     * Checks the kernel's limits of neighbours. Beyond them it drops packets while it makes room.
+     * Checks the size limit of the kernel's neighbor table. Above it, the kernel drops packets while evicting entries.
      *
-     * @param limits by the names of the settings; nothing is said where there are none
+     * @param limits values by sysctl name; if empty, there is no finding
      */
-    static List<Finding> neighbours(int nodes, SortedMap<String, Integer> limits) {
+    static List<Finding> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
         if (limits.isEmpty()) {
             return List.of();
         }
-        String found = nodes + " nodes, and the kernel keeps " + Collections.min(limits.values()) + " neighbours";
-        String mend = limits.entrySet().stream()
+        String message = nodes + " nodes, and the kernel keeps " + Collections.min(limits.values()) + " neighbours";
+        String remedy = limits.entrySet().stream()
                 .filter(limit -> limit.getValue() <= nodes)
                 .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)
                 .collect(Collectors.joining());
-        return List.of(mend.isEmpty() ? ok("limits", found) : warning("limits", found, "sysctl -w" + mend));
+        return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
     }
 
-    /** @param free the space that the current user may fill, in bytes */
-    static Finding disk(Path folder, long free) {
-        String found = free / (1 << 20) + " MiB are free for " + folder;
-        String mend = "free the disk, or move the folder; a manager stops when it cannot write";
-        if (free < LEAST_FREE) {
-            return failed("disk", found, mend);
+    /** @param freeBytes the space available to the current user */
+    static Finding checkDisk(Path directory, long freeBytes) {
+        String message = freeBytes / (1 << 20) + " MiB are free for " + directory;
+        String remedy = "free the disk, or move the folder; a manager stops when it cannot write";
+        if (freeBytes < MIN_FREE_BYTES) {
+            return failed("disk", message, remedy);
         }
-        return free < LITTLE_FREE ? warning("disk", found, mend) : ok("disk", found);
+        return freeBytes < LOW_FREE_BYTES ? warning("disk", message, remedy) : ok("disk", message);
     }
 
-    /** Checks that only their owner can read and change these files and folders. */
-    static List<Finding> modes(List<Mode> modes) {
-        List<Finding> found = new ArrayList<>();
-        for (Mode mode : modes) {
-            Set<PosixFilePermission> open = EnumSet.copyOf(OTHERS);
-            open.retainAll(mode.rights());
-            if (open.isEmpty()) {
+    /** Checks that the files and directories are accessible only to their owner. */
+    static List<Finding> checkPermissions(List<FileMode> modes) {
+        List<Finding> findings = new ArrayList<>();
+        for (FileMode mode : modes) {
+            Set<PosixFilePermission> exposed = EnumSet.copyOf(NON_OWNER_PERMISSIONS);
+            exposed.retainAll(mode.permissions());
+            if (exposed.isEmpty()) {
                 continue;
             }
-            String mend = "chmod " + (mode.folder() ? "700 " : "600 ") + mode.path();
-            boolean changes = CHANGES.stream().anyMatch(open::contains);
-            if (mode.folder() && !changes) {
-                // This is only a warning: the files in the folder have rights of their own, and a volume often comes
-                // like this.
-                found.add(warning("rights", "others may look into " + mode.path(), mend));
+            String remedy = "chmod " + (mode.isDirectory() ? "700 " : "600 ") + mode.path();
+            boolean writable = NON_OWNER_WRITE.stream().anyMatch(exposed::contains);
+            if (mode.isDirectory() && !writable) {
+                // Only a warning: the files have their own permissions, and volumes are often mounted this way.
+                findings.add(warning("rights", "others may look into " + mode.path(), remedy));
             } else {
-                found.add(failed("rights", "others may " + (changes ? "change " : "read ") + mode.path(), mend));
+                findings.add(failed("rights", "others may " + (writable ? "change " : "read ") + mode.path(), remedy));
             }
         }
-        return found.isEmpty()
+        return findings.isEmpty()
                 ? List.of(ok("rights", modes.size() + " files and folders, for their owner alone"))
-                : found;
+                : findings;
     }
 }

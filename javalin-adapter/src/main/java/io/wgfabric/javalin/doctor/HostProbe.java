@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.doctor;
 
-import io.wgfabric.javalin.doctor.HostChecks.Mode;
-import io.wgfabric.javalin.doctor.NodeChecks.Sent;
-import io.wgfabric.javalin.doctor.NodeChecks.Under;
+import io.wgfabric.javalin.doctor.HostChecks.FileMode;
+import io.wgfabric.javalin.doctor.NodeChecks.MtuProbeResult;
+import io.wgfabric.javalin.doctor.NodeChecks.UnderlayPath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -29,59 +29,57 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the facts about this machine that the checks need, and changes nothing. */
+/** Collects the facts about this host that the diagnostic checks need, without modifying anything. */
 final class HostProbe {
-    private static final Path STATUS = Path.of("/proc/self/status");
-    private static final Path SETTINGS = Path.of("/proc/sys");
+    private static final Path PROC_STATUS = Path.of("/proc/self/status");
+    private static final Path PROC_SYS = Path.of("/proc/sys");
 
-    /** The answer of a router, or of this system, to a packet that is too large and must not be fragmented. */
-    private static final Pattern TOLD = Pattern.compile("mtu ?= ?([0-9]{2,5})");
+    /** Matches the MTU that a router or the local stack reports for an oversized packet that must not be fragmented. */
+    private static final Pattern MTU_PATTERN = Pattern.compile("mtu ?= ?([0-9]{2,5})");
 
-    private static final int SMALL = 56;
+    private static final int SMALL_PAYLOAD_BYTES = 56;
 
-    /** The bytes of the headers of IPv4 and ICMP, and below of IPv6 and ICMP. */
-    private static final int HEADERS_4 = 28;
+    private static final int IPV4_ICMP_HEADER_BYTES = 28;
 
-    private static final int HEADERS_6 = 48;
-    private static final int MAX_OUTPUT = 1 << 16;
+    private static final int IPV6_ICMP_HEADER_BYTES = 48;
+    private static final int MAX_OUTPUT_BYTES = 1 << 16;
 
     private HostProbe() {}
 
-    static Rights rights() {
+    static ProcessPrivileges privileges() {
         try {
-            return Rights.parse(Files.readString(STATUS, StandardCharsets.US_ASCII));
+            return ProcessPrivileges.parse(Files.readString(PROC_STATUS, StandardCharsets.US_ASCII));
         } catch (IOException e) {
-            return new Rights(-1, false);
+            return new ProcessPrivileges(-1, false);
         }
     }
 
-    /** Returns the free space for a folder, or for the nearest folder above it that exists, in bytes. */
-    static long free(Path folder) throws IOException {
-        Path there = folder.toAbsolutePath();
-        while (there != null && !Files.exists(there)) {
-            there = there.getParent();
+    /** Returns the free space in a directory, or in its nearest existing ancestor. */
+    static long freeBytes(Path directory) throws IOException {
+        Path existing = directory.toAbsolutePath();
+        while (existing != null && !Files.exists(existing)) {
+            existing = existing.getParent();
         }
-        if (there == null || there.toFile().getTotalSpace() == 0) {
+        if (existing == null || existing.toFile().getTotalSpace() == 0) {
             throw new IOException("cannot read the free disk space");
         }
-        return there.toFile().getUsableSpace();
+        return existing.toFile().getUsableSpace();
     }
 
     /**
-     * Returns how many instances of inotify this user can have now, up to the wanted number; each watch service of Java
-     * has one.
+     * Returns how many inotify instances this user can allocate, up to {@code max}. Each Java watch service uses one.
      */
-    static int watchers(int wanted) {
-        List<WatchService> made = new ArrayList<>();
+    static int availableInotifyInstances(int max) {
+        List<WatchService> services = new ArrayList<>();
         try {
-            while (made.size() < wanted) {
-                made.add(FileSystems.getDefault().newWatchService());
+            while (services.size() < max) {
+                services.add(FileSystems.getDefault().newWatchService());
             }
-            return wanted;
+            return max;
         } catch (IOException e) {
-            return made.size();
+            return services.size();
         } finally {
-            made.forEach(HostProbe::close);
+            services.forEach(HostProbe::close);
         }
     }
 
@@ -94,38 +92,37 @@ final class HostProbe {
     }
 
     /**
-     * Returns how many neighbours the kernel keeps, by the names of the settings; empty in a network namespace, which
-     * has no such settings.
+     * Returns the kernel's neighbor table limits by sysctl name. Empty in a network namespace, which lacks these
+     * settings.
      */
-    static SortedMap<String, Integer> neighbourLimits() {
+    static SortedMap<String, Integer> neighborLimits() {
         SortedMap<String, Integer> limits = new TreeMap<>();
         for (String family : List.of("ipv4", "ipv6")) {
-            String setting = "net." + family + ".neigh.default.gc_thresh3";
+            String sysctl = "net." + family + ".neigh.default.gc_thresh3";
             try {
-                // The file is read in one call, since the kernel returns no second part of it.
-                String text = Files.readAllLines(SETTINGS.resolve(setting.replace('.', '/')))
+                // Read the file in one call, because the kernel does not support partial reads.
+                String text = Files.readAllLines(PROC_SYS.resolve(sysctl.replace('.', '/')))
                         .get(0);
-                limits.put(setting, Integer.parseInt(text.strip()));
+                limits.put(sysctl, Integer.parseInt(text.strip()));
             } catch (IOException | NumberFormatException e) {
-                limits.remove(setting);
+                limits.remove(sysctl);
             }
         }
         return limits;
     }
 
-    /** Returns the access rights of the paths that exist. */
-    static List<Mode> modes(List<Path> paths) throws IOException {
-        List<Mode> modes = new ArrayList<>();
+    /** Returns the permissions of the paths that exist. */
+    static List<FileMode> fileModes(List<Path> paths) throws IOException {
+        List<FileMode> modes = new ArrayList<>();
         for (Path path : paths) {
             if (Files.exists(path)) {
-                modes.add(new Mode(path, Files.isDirectory(path), Files.getPosixFilePermissions(path)));
+                modes.add(new FileMode(path, Files.isDirectory(path), Files.getPosixFilePermissions(path)));
             }
         }
         return modes;
     }
 
-    /** Returns whether a program has the UDP port. */
-    static boolean isUdpTaken(int port) {
+    static boolean isUdpPortInUse(int port) {
         try (DatagramSocket socket = new DatagramSocket(null)) {
             socket.bind(new InetSocketAddress(port));
             return false;
@@ -134,9 +131,9 @@ final class HostProbe {
         }
     }
 
-    static boolean isTcpTaken(int port) {
+    static boolean isTcpPortInUse(int port) {
         try (ServerSocket socket = new ServerSocket()) {
-            // A manager does this too: connections of one that has just ended do not keep the port.
+            // Like a manager, ignore lingering connections of a process that has just exited.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(port));
             return false;
@@ -153,60 +150,63 @@ final class HostProbe {
         }
     }
 
-    /** Returns the link by which packets to a host leave, if that is not the WireGuard interface itself. */
-    static Optional<Under> under(String interfaceName, String host) {
+    /** Returns the underlay path to a host, or empty if it is reached through the WireGuard interface itself. */
+    static Optional<UnderlayPath> underlayPath(String interfaceName, String host) {
         try (DatagramSocket socket = new DatagramSocket()) {
-            InetAddress to = InetAddress.getByName(host);
-            // This sends nothing: the system only chooses its own address.
-            socket.connect(to, 9);
+            InetAddress destination = InetAddress.getByName(host);
+            // This sends nothing; the kernel only selects a source address.
+            socket.connect(destination, 9);
             NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
-            NetworkInterface own = NetworkInterface.getByName(interfaceName);
-            if (link == null || own == null || link.isLoopback() || link.equals(own)) {
+            NetworkInterface wireGuard = NetworkInterface.getByName(interfaceName);
+            if (link == null || wireGuard == null || link.isLoopback() || link.equals(wireGuard)) {
                 return Optional.empty();
             }
-            return Optional.of(new Under(
+            return Optional.of(new UnderlayPath(
                     interfaceName,
-                    own.getMTU(),
+                    wireGuard.getMTU(),
                     link.getName(),
                     link.getMTU(),
-                    to.getHostAddress(),
-                    to instanceof Inet6Address));
+                    destination.getHostAddress(),
+                    destination instanceof Inet6Address));
         } catch (IOException | RuntimeException e) {
             return Optional.empty();
         }
     }
 
-    /** @return null if there is no ping(8) */
-    static @Nullable Sent send(Under under) {
-        int headers = under.v6() ? HEADERS_6 : HEADERS_4;
-        String large = ping(under.to(), under.largest() - headers);
+    /** @return null if ping(8) is not installed */
+    static @Nullable MtuProbeResult probeMtu(UnderlayPath path) {
+        int headers = path.ipv6() ? IPV6_ICMP_HEADER_BYTES : IPV4_ICMP_HEADER_BYTES;
+        String large = ping(path.destination(), path.maxPacketSize() - headers);
         if (large == null) {
             return null;
         }
-        if (isAnswered(large)) {
-            return new Sent(true, true, 0);
+        if (hasReply(large)) {
+            return new MtuProbeResult(true, true, 0);
         }
-        String small = ping(under.to(), SMALL);
-        return new Sent(small != null && isAnswered(small), false, told(large));
+        String small = ping(path.destination(), SMALL_PAYLOAD_BYTES);
+        return new MtuProbeResult(small != null && hasReply(small), false, parseReportedMtu(large));
     }
 
-    private static boolean isAnswered(String output) {
+    private static boolean hasReply(String output) {
         return output.contains("bytes from");
     }
 
-    /** Returns the largest packet that a router says it lets through; 0 if none says so. */
-    static int told(String output) {
-        Matcher matcher = TOLD.matcher(output);
+    /** Returns the path MTU reported in ping's output, or 0 if there is none. */
+    static int parseReportedMtu(String output) {
+        Matcher matcher = MTU_PATTERN.matcher(output);
         return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /** @return what ping(8) wrote; null if it is not installed */
-    private static @Nullable String ping(String to, int bytes) {
-        return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), to);
+    /** @return the output of ping(8), or null if it is not installed */
+    private static @Nullable String ping(String destination, int bytes) {
+        return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), destination);
     }
 
-    /** Returns what {@code ethtool -k} prints for each interface that is a device; nothing where it is not installed. */
-    static SortedMap<String, String> features() throws SocketException {
+    /**
+     * Returns the output of {@code ethtool -k} for each device-backed interface. The output is empty if ethtool is not
+     * installed.
+     */
+    static SortedMap<String, String> offloadFeatures() throws SocketException {
         SortedMap<String, String> features = new TreeMap<>();
         NetworkInterface.networkInterfaces()
                 .map(NetworkInterface::getName)
@@ -215,7 +215,7 @@ final class HostProbe {
         return features;
     }
 
-    /** Returns what a program prints; null if it is not installed. */
+    /** Returns a program's output, or null if it is not installed. */
     private static @Nullable String run(String... command) {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");
@@ -224,7 +224,7 @@ final class HostProbe {
             Process process = builder.start();
             process.getOutputStream().close();
             try (InputStream output = process.getInputStream()) {
-                String text = new String(output.readNBytes(MAX_OUTPUT), StandardCharsets.UTF_8);
+                String text = new String(output.readNBytes(MAX_OUTPUT_BYTES), StandardCharsets.UTF_8);
                 var unused = process.waitFor(5, TimeUnit.SECONDS);
                 return text;
             } finally {
@@ -238,10 +238,10 @@ final class HostProbe {
         }
     }
 
-    /** Returns the interface by which packets to a host leave, if that is a VPN's. */
-    static Optional<String> tunnelTo(String host) {
+    /** Returns the outgoing interface for a host if it is a VPN (point-to-point) interface. */
+    static Optional<String> vpnInterfaceFor(String host) {
         try (DatagramSocket socket = new DatagramSocket()) {
-            // Nothing is sent: the kernel only chooses a route.
+            // This sends nothing; the kernel only selects a route.
             socket.connect(new InetSocketAddress(host, 9));
             NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
             return link != null && link.isPointToPoint() ? Optional.of(link.getName()) : Optional.empty();

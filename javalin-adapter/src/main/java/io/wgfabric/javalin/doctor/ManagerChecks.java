@@ -21,44 +21,44 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
-/** Checks what the managers say, each alone and compared with the others. Pure. */
+/**
+ * Diagnostic checks of the managers' responses, individually and against each other. All methods are pure functions.
+ */
 final class ManagerChecks {
-    /** The difference between two clocks from which a token may be refused too early. */
-    static final Duration CLOCK_NEAR = Duration.ofSeconds(30);
+    /** The clock skew at which a token may be rejected too early. */
+    static final Duration CLOCK_SKEW_WARNING = Duration.ofSeconds(30);
 
-    /** The difference between two clocks from which a new certificate is not valid yet. */
-    static final Duration CLOCK_LIMIT = Duration.ofMinutes(5);
+    /** The clock skew at which a new certificate is not yet valid. */
+    static final Duration CLOCK_SKEW_LIMIT = Duration.ofMinutes(5);
 
-    private static final String STATE = "state";
-    private static final int DIGEST_SHOWN = 12;
+    private static final String STATE_CHECK = "state";
+    private static final int DIGEST_PREFIX_LENGTH = 12;
 
     private ManagerChecks() {}
 
     /**
-     * The answers of one manager.
+     * The result of probing one manager.
      *
-     * @param at the place where it was asked, {@code HOST:PORT}
-     * @param ahead how far its clock is ahead of this machine's, less than zero if it is behind; null if it told no
-     *     time
-     * @param status its answer to {@code /v1/status}; null if it gave none
-     * @param trouble why it gave no status
+     * @param address the address that was queried, as {@code HOST:PORT}
+     * @param clockOffset how far its clock is ahead of the local clock, negative if behind; null if unknown
+     * @param status its response to {@code /v1/status}; null if there was none
+     * @param error why there is no status
      */
-    record Sight(
-            String at,
-            @Nullable Duration ahead,
+    record ManagerReport(
+            String address,
+            @Nullable Duration clockOffset,
             @Nullable JsonNode status,
-            @Nullable ControlException trouble) {
+            @Nullable ControlException error) {
 
         String name() {
             String name = status == null ? "" : status.at("/manager/name").asString("");
-            return name.isEmpty() ? at : name;
+            return name.isEmpty() ? address : name;
         }
 
-        /** Returns the age of the manager's state. */
-        Age age() {
+        StateVersion stateVersion() {
             return status == null
-                    ? new Age(0, 0)
-                    : new Age(
+                    ? new StateVersion(0, 0)
+                    : new StateVersion(
                             status.path("epoch").asLong(),
                             status.path("revision").asLong());
         }
@@ -67,201 +67,209 @@ final class ManagerChecks {
             return status == null ? "" : status.path("digest").asString("");
         }
 
-        /** Returns the age of the state that the digest belongs to. */
-        Age digested() {
+        /** Returns the state version at which the digest was computed. */
+        StateVersion digestVersion() {
             return status == null
-                    ? new Age(0, 0)
-                    : new Age(age().epoch(), status.path("digestRevision").asLong(age().revision()));
+                    ? new StateVersion(0, 0)
+                    : new StateVersion(
+                            stateVersion().epoch(),
+                            status.path("digestRevision").asLong(stateVersion().revision()));
         }
     }
 
-    /** The age of a state; the greater one is newer. */
-    record Age(long epoch, long revision) implements Comparable<Age> {
+    /** An epoch and a revision. The greater version is newer. */
+    record StateVersion(long epoch, long revision) implements Comparable<StateVersion> {
         @Override
-        public int compareTo(Age other) {
-            int epochs = Long.compare(epoch, other.epoch);
-            return epochs == 0 ? Long.compare(revision, other.revision) : epochs;
+        public int compareTo(StateVersion other) {
+            int byEpoch = Long.compare(epoch, other.epoch);
+            return byEpoch == 0 ? Long.compare(revision, other.revision) : byEpoch;
         }
     }
 
-    static Finding answers(Sight sight) {
-        ControlException trouble = sight.trouble();
-        if (trouble == null) {
-            return ok("manager", sight.name() + " answers at " + sight.at());
+    static Finding checkReachability(ManagerReport report) {
+        ControlException error = report.error();
+        if (error == null) {
+            return ok("manager", report.name() + " answers at " + report.address());
         }
-        if (trouble.isRejection()) {
-            return failed("manager", sight.at() + " refuses", String.valueOf(trouble.getMessage()));
+        if (error.isRejection()) {
+            return failed("manager", report.address() + " refuses", String.valueOf(error.getMessage()));
         }
-        if (trouble.slug().equals("untrusted") && sight.ahead() != null) {
-            // A manager that told its time has proved that it belongs to the cluster.
-            if (sight.ahead().abs().compareTo(CLOCK_LIMIT) < 0) {
+        if (error.slug().equals("untrusted") && report.clockOffset() != null) {
+            // A manager that reported its time has proved that it belongs to the cluster.
+            if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
                 return failed(
                         "manager",
-                        "the certificate of " + sight.at() + " is not valid now, though its clock is right",
+                        "the certificate of " + report.address() + " is not valid now, though its clock is right",
                         "start that manager again, and it renews");
             }
             return failed(
                     "manager",
-                    "the certificate of " + sight.at() + " is not valid now, by the clock here",
+                    "the certificate of " + report.address() + " is not valid now, by the clock here",
                     "mend the clock");
         }
-        if (trouble.slug().equals("untrusted")) {
+        if (error.slug().equals("untrusted")) {
             return failed(
                     "manager",
-                    sight.at() + " does not prove to be of this cluster",
-                    "look who has that port (" + trouble.getMessage() + ")");
+                    report.address() + " does not prove to be of this cluster",
+                    "look who has that port (" + error.getMessage() + ")");
         }
         return failed(
                 "manager",
-                "none answers at " + sight.at(),
+                "none answers at " + report.address(),
                 "start it, let the port through, or 'fabric node remove' it");
     }
 
-    static Finding clock(Sight sight) {
-        Duration ahead = sight.ahead();
-        if (ahead == null) {
-            return warning("clock", sight.name() + " tells no time", "compare the clocks by hand, with date");
+    static Finding checkClock(ManagerReport report) {
+        Duration clockOffset = report.clockOffset();
+        if (clockOffset == null) {
+            return warning("clock", report.name() + " tells no time", "compare the clocks by hand, with date");
         }
-        Duration apart = ahead.abs();
-        if (apart.compareTo(CLOCK_NEAR) < 0) {
-            return ok("clock", sight.name() + " has the same time");
+        Duration skew = clockOffset.abs();
+        if (skew.compareTo(CLOCK_SKEW_WARNING) < 0) {
+            return ok("clock", report.name() + " has the same time");
         }
-        String found =
-                "this machine is " + text(apart) + (ahead.isNegative() ? " ahead of " : " behind ") + sight.name();
-        return apart.compareTo(CLOCK_LIMIT) < 0
-                ? warning("clock", found, "set both by NTP; from 5 minutes on certificates are refused")
-                : failed("clock", found, "set both by NTP; certificates are refused from 5 minutes on");
+        String message = "this machine is " + formatSkew(skew) + (clockOffset.isNegative() ? " ahead of " : " behind ")
+                + report.name();
+        return skew.compareTo(CLOCK_SKEW_LIMIT) < 0
+                ? warning("clock", message, "set both by NTP; from 5 minutes on certificates are refused")
+                : failed("clock", message, "set both by NTP; certificates are refused from 5 minutes on");
     }
 
-    /** Checks the managers' clocks and the cluster's time. */
-    static List<Finding> time(List<Sight> sights) {
-        List<Finding> found = new ArrayList<>();
-        Duration cluster = Duration.ZERO;
-        for (Sight sight : sights) {
-            JsonNode time = sight.status() == null
+    /** Checks the managers' clocks against each other and against the cluster time. */
+    static List<Finding> checkClusterTime(List<ManagerReport> reports) {
+        List<Finding> findings = new ArrayList<>();
+        Duration clusterLead = Duration.ZERO;
+        for (ManagerReport report : reports) {
+            JsonNode time = report.status() == null
                     ? MissingNode.getInstance()
-                    : sight.status().path("time");
+                    : report.status().path("time");
             Duration offset = Duration.ofMillis(time.path("offsetMillis").asLong(0));
             if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
-                found.add(failed(
+                findings.add(failed(
                         "clock",
-                        "the clock of " + sight.name() + " is " + text(offset.abs())
+                        "the clock of " + report.name() + " is " + formatSkew(offset.abs())
                                 + (offset.isNegative() ? " behind" : " ahead of") + " the other managers'",
                         "set it by NTP"));
             }
             if (time.has("agreed")) {
-                Duration ahead = Duration.between(
+                Duration lead = Duration.between(
                         Instant.parse(time.path("agreed").asString()),
                         Instant.parse(time.path("state").asString()));
-                cluster = ahead.compareTo(cluster) > 0 ? ahead : cluster;
+                clusterLead = lead.compareTo(clusterLead) > 0 ? lead : clusterLead;
             }
         }
-        if (cluster.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            found.add(failed(
+        if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
+            findings.add(failed(
                     "time",
-                    "the cluster's time is " + text(cluster) + " ahead of its managers' clocks, so nothing expires",
+                    "the cluster's time is " + formatSkew(clusterLead)
+                            + " ahead of its managers' clocks, so nothing expires",
                     "if they are right, fabric time set"));
         }
-        return found;
+        return findings;
     }
 
-    /** Says which managers have other software than the rest, since an upgrade that stops half-way is forgotten. */
-    static List<Finding> versions(List<Sight> sights) {
-        SortedMap<String, List<String>> byVersion = sights.stream()
-                .filter(sight -> sight.status() != null)
+    /** Warns if the managers run different software versions, which indicates an unfinished upgrade. */
+    static List<Finding> checkVersions(List<ManagerReport> reports) {
+        SortedMap<String, List<String>> byVersion = reports.stream()
+                .filter(report -> report.status() != null)
                 .collect(Collectors.groupingBy(
-                        ManagerChecks::version, TreeMap::new, Collectors.mapping(Sight::name, Collectors.toList())));
+                        ManagerChecks::version,
+                        TreeMap::new,
+                        Collectors.mapping(ManagerReport::name, Collectors.toList())));
         if (byVersion.size() < 2) {
             return List.of();
         }
-        String each = byVersion.entrySet().stream()
-                .map(same -> String.join(", ", same.getValue()) + " on " + same.getKey())
+        String summary = byVersion.entrySet().stream()
+                .map(group -> String.join(", ", group.getValue()) + " on " + group.getKey())
                 .collect(Collectors.joining("; "));
-        return List.of(warning("version", "the managers run different versions: " + each, "finish the upgrade"));
+        return List.of(warning("version", "the managers run different versions: " + summary, "finish the upgrade"));
     }
 
-    private static String version(Sight sight) {
-        return sight.status() == null ? "" : sight.status().path("version").asString("");
+    private static String version(ManagerReport report) {
+        return report.status() == null ? "" : report.status().path("version").asString("");
     }
 
-    private static String text(Duration apart) {
-        long seconds = apart.toSeconds();
+    private static String formatSkew(Duration skew) {
+        long seconds = skew.toSeconds();
         return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";
     }
 
-    /** Checks that the managers that answer have one leader and one state. */
-    static List<Finding> state(List<Sight> sights) {
-        List<Sight> answering =
-                sights.stream().filter(sight -> sight.status() != null).toList();
-        if (answering.isEmpty()) {
+    /** Checks that the responding managers have a leader and agree on the state. */
+    static List<Finding> checkState(List<ManagerReport> reports) {
+        List<ManagerReport> responding =
+                reports.stream().filter(report -> report.status() != null).toList();
+        if (responding.isEmpty()) {
             return List.of();
         }
-        List<Finding> found = new ArrayList<>();
-        if (answering.stream().noneMatch(sight -> knowsLeader(sight.status()))) {
-            found.add(failed(
-                    STATE,
+        List<Finding> findings = new ArrayList<>();
+        if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
+            findings.add(failed(
+                    STATE_CHECK,
                     "nobody leads, so nothing is decided",
                     "start more managers, and open 7800/tcp between them"));
         }
-        found.addAll(digests(answering));
-        return found;
+        findings.addAll(checkDigests(responding));
+        return findings;
     }
 
     private static boolean knowsLeader(@Nullable JsonNode status) {
         return status != null && status.path("leader").isObject();
     }
 
-    private static List<Finding> digests(List<Sight> answering) {
-        SortedMap<Age, List<Sight>> byAge = by(Sight::age, answering.stream());
-        List<Finding> found = new ArrayList<>();
-        SortedMap<Age, List<Sight>> comparable = by(
-                Sight::digested,
-                answering.stream().filter(sight -> !sight.digest().isEmpty()));
-        for (Map.Entry<Age, List<Sight>> same : comparable.entrySet()) {
-            if (same.getValue().stream().map(Sight::digest).distinct().count() > 1) {
-                String digests = same.getValue().stream()
-                        .map(sight -> sight.name() + " has " + shortened(sight.digest()))
+    private static List<Finding> checkDigests(List<ManagerReport> responding) {
+        SortedMap<StateVersion, List<ManagerReport>> byStateVersion =
+                groupBy(ManagerReport::stateVersion, responding.stream());
+        List<Finding> findings = new ArrayList<>();
+        SortedMap<StateVersion, List<ManagerReport>> comparable = groupBy(
+                ManagerReport::digestVersion,
+                responding.stream().filter(report -> !report.digest().isEmpty()));
+        for (Map.Entry<StateVersion, List<ManagerReport>> group : comparable.entrySet()) {
+            if (group.getValue().stream().map(ManagerReport::digest).distinct().count() > 1) {
+                String digests = group.getValue().stream()
+                        .map(report -> report.name() + " has " + abbreviate(report.digest()))
                         .collect(Collectors.joining(", "));
-                found.add(failed(
-                        STATE,
-                        "at revision " + same.getKey().revision() + " " + digests,
+                findings.add(failed(
+                        STATE_CHECK,
+                        "at revision " + group.getKey().revision() + " " + digests,
                         "replace the one that differs from the others (docs/RUNBOOK.md)"));
             }
         }
-        Age newest = byAge.lastKey();
-        for (Map.Entry<Age, List<Sight>> same : byAge.headMap(newest).entrySet()) {
-            String names = same.getValue().stream().map(Sight::name).collect(Collectors.joining(", "));
-            found.add(warning(
-                    STATE,
-                    names + " is behind, at revision " + same.getKey().revision() + " of " + newest.revision(),
+        StateVersion newest = byStateVersion.lastKey();
+        for (Map.Entry<StateVersion, List<ManagerReport>> group :
+                byStateVersion.headMap(newest).entrySet()) {
+            String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
+            findings.add(warning(
+                    STATE_CHECK,
+                    names + " is behind, at revision " + group.getKey().revision() + " of " + newest.revision(),
                     "wait; if it gets no nearer, start it again"));
         }
-        if (found.isEmpty()) {
-            int number = answering.size();
-            found.add(ok(
-                    STATE,
+        if (findings.isEmpty()) {
+            int count = responding.size();
+            findings.add(ok(
+                    STATE_CHECK,
                     "revision " + newest.revision() + ", digest "
-                            + shortened(answering.get(0).digest())
-                            + (number == 1 ? " at one manager" : " at " + number + " managers")));
+                            + abbreviate(responding.get(0).digest())
+                            + (count == 1 ? " at one manager" : " at " + count + " managers")));
         }
-        return found;
+        return findings;
     }
 
-    private static SortedMap<Age, List<Sight>> by(Function<Sight, Age> age, Stream<Sight> sights) {
-        return sights.collect(Collectors.groupingBy(age, TreeMap::new, Collectors.toList()));
+    private static SortedMap<StateVersion, List<ManagerReport>> groupBy(
+            Function<ManagerReport, StateVersion> classifier, Stream<ManagerReport> reports) {
+        return reports.collect(Collectors.groupingBy(classifier, TreeMap::new, Collectors.toList()));
     }
 
-    private static String shortened(String digest) {
-        return digest.length() > DIGEST_SHOWN ? digest.substring(0, DIGEST_SHOWN) : digest;
+    private static String abbreviate(String digest) {
+        return digest.length() > DIGEST_PREFIX_LENGTH ? digest.substring(0, DIGEST_PREFIX_LENGTH) : digest;
     }
 
     /**
-     * Checks what the managers say about the node on this machine.
+     * Checks the status that the managers report for the local node.
      *
-     * @param row the node as the managers describe it
-     * @param start the command that starts it
+     * @param row the node's API representation
+     * @param startCommand the command that starts the node
      */
-    static Finding standing(JsonNode row, String start) {
+    static Finding checkNodeStatus(JsonNode row, String startCommand) {
         String name = row.path("name").asString("");
         String cause = row.path("cause").asString("");
         return switch (row.path("status").asString("")) {
@@ -276,15 +284,15 @@ final class ManagerChecks {
                         name + " is in quarantine: " + cause,
                         "when that is settled, fabric node release " + name);
             case "suspect" -> warning("node", name + " has not been heard for a while", "look at its log");
-            default -> failed("node", "the managers do not hear " + name, "start it: " + start);
+            default -> failed("node", "the managers do not hear " + name, "start it: " + startCommand);
         };
     }
 
-    /** Reports a manager that does not answer through the tunnel into which this host sends its packets. */
-    static Finding swallowed(Sight sight, String tunnel) {
+    /** Reports an unreachable manager whose traffic this host routes into a VPN tunnel. */
+    static Finding unreachableThroughVpn(ManagerReport report, String tunnel) {
         return failed(
                 "manager",
-                "packets to " + sight.at() + " go into the tunnel " + tunnel + ", and none answers",
+                "packets to " + report.address() + " go into the tunnel " + tunnel + ", and none answers",
                 "let that VPN carry them, or leave the managers' addresses out of it");
     }
 }

@@ -4,7 +4,7 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.javalin.doctor.ManagerChecks.Sight;
+import io.wgfabric.javalin.doctor.ManagerChecks.ManagerReport;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -17,53 +17,49 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Asks all known managers, several at the same time. */
+/** Queries all known managers in parallel. */
 final class ManagerProbe {
-    /**
-     * The most times that the states are read until all managers are at one revision, since the state may change
-     * meanwhile.
-     */
-    private static final int READS = 3;
+    /** How often the statuses are read while waiting for all managers to report the same revision. */
+    private static final int MAX_READS = 3;
 
-    /** The most managers that are asked beside the known ones; a cluster has fewer. */
-    private static final int MOST = 32;
+    /** The limit on managers queried in addition to the known ones. A cluster has fewer. */
+    private static final int MAX_DISCOVERED = 32;
 
-    private static final int AT_ONCE = 8;
+    private static final int PARALLELISM = 8;
 
     private final ControlClient client;
-    private final ManagerClock clocks;
+    private final ClockOffsetProbe clockProbe;
 
-    /** @param trust decides which managers the client believes */
+    /** @param trust decides which managers the client trusts */
     ManagerProbe(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
-        clocks = new ManagerClock(trust, clock);
+        clockProbe = new ClockOffsetProbe(trust, clock);
     }
 
     /**
-     * Asks the known managers, and then the managers that these name. It blocks until the slowest one has answered or
-     * timed out.
+     * Queries the known managers, then any others that they list. Blocks until the slowest one responds or times out.
      */
-    List<Sight> look() {
-        ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
+    List<ManagerReport> probeAll() {
+        ExecutorService executor = Executors.newFixedThreadPool(PARALLELISM);
         try {
             Set<String> known = new LinkedHashSet<>(client.managers());
-            List<Sight> sights = new ArrayList<>(ask(List.copyOf(known), threads));
-            Set<String> more = new LinkedHashSet<>();
-            for (Sight sight : sights) {
-                apis(sight.status()).forEach(more::add);
+            List<ManagerReport> reports = new ArrayList<>(probe(List.copyOf(known), executor));
+            Set<String> discovered = new LinkedHashSet<>();
+            for (ManagerReport report : reports) {
+                apiAddresses(report.status()).forEach(discovered::add);
             }
-            more.removeAll(known);
-            sights.addAll(ask(more.stream().limit(MOST).toList(), threads));
-            for (int i = 1; i < READS && ages(sights) > 1; i++) {
-                sights = again(sights, threads);
+            discovered.removeAll(known);
+            reports.addAll(probe(discovered.stream().limit(MAX_DISCOVERED).toList(), executor));
+            for (int i = 1; i < MAX_READS && countStateVersions(reports) > 1; i++) {
+                reports = refresh(reports, executor);
             }
-            return distinct(sights);
+            return distinct(reports);
         } finally {
-            threads.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
-    private static List<String> apis(@Nullable JsonNode status) {
+    private static List<String> apiAddresses(@Nullable JsonNode status) {
         return status == null
                 ? List.of()
                 : status.path("managers")
@@ -73,49 +69,50 @@ final class ManagerProbe {
                         .toList();
     }
 
-    private List<Sight> ask(List<String> managers, ExecutorService threads) {
-        List<CompletableFuture<Sight>> asked = managers.stream()
-                .map(manager -> CompletableFuture.supplyAsync(() -> ask(manager), threads))
+    private List<ManagerReport> probe(List<String> managers, ExecutorService executor) {
+        List<CompletableFuture<ManagerReport>> futures = managers.stream()
+                .map(manager -> CompletableFuture.supplyAsync(() -> probe(manager), executor))
                 .toList();
-        return asked.stream().map(CompletableFuture::join).toList();
+        return futures.stream().map(CompletableFuture::join).toList();
     }
 
-    private List<Sight> again(List<Sight> sights, ExecutorService threads) {
-        List<CompletableFuture<Sight>> asked = sights.stream()
-                .map(sight -> sight.status() == null
-                        ? CompletableFuture.completedFuture(sight)
-                        : CompletableFuture.supplyAsync(() -> status(sight), threads))
+    private List<ManagerReport> refresh(List<ManagerReport> reports, ExecutorService executor) {
+        List<CompletableFuture<ManagerReport>> futures = reports.stream()
+                .map(report -> report.status() == null
+                        ? CompletableFuture.completedFuture(report)
+                        : CompletableFuture.supplyAsync(() -> fetchStatus(report), executor))
                 .toList();
-        return new ArrayList<>(asked.stream().map(CompletableFuture::join).toList());
+        return new ArrayList<>(futures.stream().map(CompletableFuture::join).toList());
     }
 
-    private Sight ask(String manager) {
-        return status(new Sight(manager, clocks.ahead(manager).orElse(null), null, null));
+    private ManagerReport probe(String manager) {
+        return fetchStatus(new ManagerReport(manager, clockProbe.offset(manager).orElse(null), null, null));
     }
 
-    private Sight status(Sight sight) {
+    private ManagerReport fetchStatus(ManagerReport report) {
         try {
-            String text = client.forManagers(sight.at()).call("GET", "/v1/status", null, String.class);
-            return new Sight(sight.at(), sight.ahead(), Json.mapper().readTree(text), null);
+            String body = client.forManagers(report.address()).call("GET", "/v1/status", null, String.class);
+            return new ManagerReport(
+                    report.address(), report.clockOffset(), Json.mapper().readTree(body), null);
         } catch (ControlException e) {
-            return new Sight(sight.at(), sight.ahead(), null, e);
+            return new ManagerReport(report.address(), report.clockOffset(), null, e);
         }
     }
 
-    private static long ages(List<Sight> sights) {
-        return sights.stream()
-                .filter(sight -> sight.status() != null)
-                .map(Sight::age)
+    private static long countStateVersions(List<ManagerReport> reports) {
+        return reports.stream()
+                .filter(report -> report.status() != null)
+                .map(ManagerReport::stateVersion)
                 .distinct()
                 .count();
     }
 
-    /** Removes repeated managers: one may be known by its name and by its address. */
-    private static List<Sight> distinct(List<Sight> sights) {
+    /** Removes duplicates, because a manager may be known by both hostname and address. */
+    private static List<ManagerReport> distinct(List<ManagerReport> reports) {
         Set<String> seen = new LinkedHashSet<>();
-        return sights.stream()
-                .filter(sight -> sight.status() == null
-                        || seen.add(Objects.requireNonNull(sight.status())
+        return reports.stream()
+                .filter(report -> report.status() == null
+                        || seen.add(Objects.requireNonNull(report.status())
                                 .at("/manager/id")
                                 .asString("")))
                 .toList();

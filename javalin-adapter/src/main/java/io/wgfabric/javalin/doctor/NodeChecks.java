@@ -10,106 +10,111 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Checks what a node needs of its machine. Pure. */
+/** Diagnostic checks of the local node's certificate, ports, routing and MTU. All methods are pure functions. */
 final class NodeChecks {
-    private static final String CERTIFICATE = "certificate";
+    private static final String CERTIFICATE_CHECK = "certificate";
 
     /**
-     * The part of a certificate's life that must be left: a quarter. It is renewed after two thirds, so with less left
-     * the renewal has failed for long.
+     * Renewal is overdue when less than a quarter of a certificate's lifetime remains. It normally happens after two
+     * thirds.
      */
-    private static final int LATE_PART = 4;
+    private static final int OVERDUE_DIVISOR = 4;
 
-    /** The bytes that WireGuard adds to a packet over IPv4: 20 of IPv4, 8 of UDP, 32 of its own. */
-    static final int OVERHEAD_4 = 60;
+    /** WireGuard's overhead per packet over IPv4, in bytes: 20 for IPv4, 8 for UDP and 32 for WireGuard. */
+    static final int IPV4_OVERHEAD = 60;
 
-    static final int OVERHEAD_6 = 80;
+    static final int IPV6_OVERHEAD = 80;
 
     private NodeChecks() {}
 
-    /** The program that listens at a TCP port. */
-    enum Holder {
-        NOBODY,
+    /** The process that listens on a TCP port. */
+    enum PortOwner {
+        NONE,
         THIS_MANAGER,
-        ANOTHER
+        OTHER_PROCESS
     }
 
     /**
-     * An interface of WireGuard and its port.
+     * The state of a WireGuard interface and its port.
      *
-     * @param bound whether any program has the UDP port
+     * @param bound whether any process has bound the UDP port
      */
-    record Wire(String interfaceName, boolean exists, int port, boolean bound) {}
+    record InterfaceState(String interfaceName, boolean exists, int port, boolean bound) {}
 
     /**
-     * The path of a WireGuard interface's packets to a host.
+     * The underlay path from a WireGuard interface to a host.
      *
-     * @param to the host that the packets go to
-     * @param link the interface by which they leave
+     * @param destination the destination address
+     * @param link the outgoing interface
      */
-    record Under(String interfaceName, int mtu, String link, int linkMtu, String to, boolean v6) {
-        /** Returns the size of the largest packet that WireGuard sends for this interface, in bytes. */
-        int largest() {
+    record UnderlayPath(String interfaceName, int mtu, String link, int linkMtu, String destination, boolean ipv6) {
+        /** Returns the size in bytes of the largest encapsulated packet for this interface. */
+        int maxPacketSize() {
             return mtu + overhead();
         }
 
         int overhead() {
-            return v6 ? OVERHEAD_6 : OVERHEAD_4;
+            return ipv6 ? IPV6_OVERHEAD : IPV4_OVERHEAD;
         }
     }
 
     /**
-     * The result of sending large packets that must not be fragmented.
+     * The result of pinging with large packets that must not be fragmented.
      *
-     * @param small whether small packets were answered; if not, nothing is known
-     * @param told the largest packet that a router says it lets through; 0 if none says so
+     * @param smallReplied whether small packets got a reply; if not, the probe is inconclusive
+     * @param reportedMtu the path MTU that a router reported; 0 if none
      */
-    record Sent(boolean small, boolean large, int told) {}
+    record MtuProbeResult(boolean smallReplied, boolean largeReplied, int reportedMtu) {}
 
     /**
-     * @param apart how far the managers' clocks are from this machine's; null if that is not known
-     * @param start the command that starts the node, which renews the certificate
+     * @param clockOffset the offset of the managers' clocks from the local clock; null if unknown
+     * @param startCommand the command that starts the node, which renews the certificate
      */
-    static Finding certificate(Instant from, Instant until, Instant now, @Nullable Duration apart, String start) {
-        if (now.isBefore(from)) {
-            String found = "it is valid only from " + from + " on";
-            if (apart == null) {
+    static Finding checkCertificate(
+            Instant notBefore, Instant notAfter, Instant now, @Nullable Duration clockOffset, String startCommand) {
+        if (now.isBefore(notBefore)) {
+            String message = "it is valid only from " + notBefore + " on";
+            if (clockOffset == null) {
                 return failed(
-                        CERTIFICATE, found, "compare the clock here with the managers', and set the wrong one by NTP");
+                        CERTIFICATE_CHECK,
+                        message,
+                        "compare the clock here with the managers', and set the wrong one by NTP");
             }
-            return apart.abs().compareTo(ManagerChecks.CLOCK_LIMIT) < 0
+            return clockOffset.abs().compareTo(ManagerChecks.CLOCK_SKEW_LIMIT) < 0
                     ? failed(
-                            CERTIFICATE,
-                            found + ", since the clock of who issued it was ahead",
-                            "start the node, and it renews: " + start)
-                    : failed(CERTIFICATE, found, "set the clock of this machine, with NTP");
+                            CERTIFICATE_CHECK,
+                            message + ", since the clock of who issued it was ahead",
+                            "start the node, and it renews: " + startCommand)
+                    : failed(CERTIFICATE_CHECK, message, "set the clock of this machine, with NTP");
         }
-        if (now.isAfter(until.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
+        if (now.isAfter(notAfter.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
             return failed(
-                    CERTIFICATE,
-                    "it expired at " + until + ", too long ago to be renewed",
+                    CERTIFICATE_CHECK,
+                    "it expired at " + notAfter + ", too long ago to be renewed",
                     "an operator lets this node back in: fabric node renew NAME");
         }
-        if (now.isAfter(until)) {
-            return failed(CERTIFICATE, "it expired at " + until, "start the node, and it renews: " + start);
+        if (now.isAfter(notAfter)) {
+            return failed(
+                    CERTIFICATE_CHECK, "it expired at " + notAfter, "start the node, and it renews: " + startCommand);
         }
-        Duration left = Duration.between(now, until);
-        String found = "valid until " + until;
-        boolean late = left.compareTo(Duration.between(from, until).dividedBy(LATE_PART)) < 0;
-        return late
+        Duration remaining = Duration.between(now, notAfter);
+        String message = "valid until " + notAfter;
+        boolean overdue =
+                remaining.compareTo(Duration.between(notBefore, notAfter).dividedBy(OVERDUE_DIVISOR)) < 0;
+        return overdue
                 ? warning(
-                        CERTIFICATE,
-                        found + ", and should have been renewed",
-                        "start the node, or mend what its log says: " + start)
-                : ok(CERTIFICATE, found);
+                        CERTIFICATE_CHECK,
+                        message + ", and should have been renewed",
+                        "start the node, or mend what its log says: " + startCommand)
+                : ok(CERTIFICATE_CHECK, message);
     }
 
-    /** Checks a port of the manager on this machine. */
-    static Finding listens(int port, String option, Holder holder) {
-        return switch (holder) {
+    /** Checks a port of the local manager. */
+    static Finding checkListener(int port, String option, PortOwner owner) {
+        return switch (owner) {
             case THIS_MANAGER -> ok("port", port + "/tcp is open");
-            case NOBODY -> failed("port", "nobody listens at " + port + "/tcp", "start the manager: fabric server run");
-            case ANOTHER ->
+            case NONE -> failed("port", "nobody listens at " + port + "/tcp", "start the manager: fabric server run");
+            case OTHER_PROCESS ->
                 failed(
                         "port",
                         port + "/tcp is taken, and this manager does not answer there",
@@ -117,80 +122,82 @@ final class NodeChecks {
         };
     }
 
-    /** Checks a port of another manager. */
-    static Finding reaches(String where, boolean open) {
-        return open
-                ? ok("port", "replication reaches " + where)
-                : failed("port", "replication does not reach " + where, "start that manager, or let the port through");
+    /** Checks the replication port of another manager. */
+    static Finding checkReplication(String address, boolean reachable) {
+        return reachable
+                ? ok("port", "replication reaches " + address)
+                : failed(
+                        "port", "replication does not reach " + address, "start that manager, or let the port through");
     }
 
-    /** @param start the command that starts the agent */
-    static Finding wire(Wire wire, String start) {
-        String port = wire.port() + "/udp";
-        if (wire.exists() && wire.bound()) {
-            return ok("port", wire.interfaceName() + " has " + port);
+    /** @param startCommand the command that starts the agent */
+    static Finding checkInterface(InterfaceState state, String startCommand) {
+        String port = state.port() + "/udp";
+        if (state.exists() && state.bound()) {
+            return ok("port", state.interfaceName() + " has " + port);
         }
-        if (wire.bound()) {
+        if (state.bound()) {
             return failed(
                     "port",
-                    "another program has " + port + ", and " + wire.interfaceName() + " is not there",
-                    "stop that program (ss -lunp), then: " + start);
+                    "another program has " + port + ", and " + state.interfaceName() + " is not there",
+                    "stop that program (ss -lunp), then: " + startCommand);
         }
         return failed(
                 "port",
-                wire.exists()
-                        ? "nobody has " + port + ", though " + wire.interfaceName() + " is there"
-                        : wire.interfaceName() + " is not there, and nobody has " + port,
-                "start the node: " + start);
+                state.exists()
+                        ? "nobody has " + port + ", though " + state.interfaceName() + " is there"
+                        : state.interfaceName() + " is not there, and nobody has " + port,
+                "start the node: " + startCommand);
     }
 
-    /** @param strays the fault if packets to other nodes do not go into the fabric; null if they do */
-    static Finding way(String interfaceName, @Nullable String strays) {
-        return strays == null
+    /** @param routingError the error if traffic to other nodes bypasses the WireGuard interface; otherwise null */
+    static Finding checkRouting(String interfaceName, @Nullable String routingError) {
+        return routingError == null
                 ? ok("way", "packets to other nodes go into " + interfaceName)
-                : failed("way", strays, "end that program, or take its rule away: ip rule del pref NUMBER");
+                : failed("way", routingError, "end that program, or take its rule away: ip rule del pref NUMBER");
     }
 
     /**
-     * Reports a firewall's obstacle. A machine that lets in little may be its administrator's wish, so that is a
-     * warning. A machine that does not forward although others rely on it is a failure.
+     * Reports a firewall conflict. Blocked inbound traffic may be intentional, so it is a warning. Blocked forwarding
+     * that other nodes rely on is a failure.
      */
-    static Finding firewall(FirewallConflicts.Conflict obstacle) {
-        return obstacle.hook() == FirewallConflicts.Hook.INPUT
-                ? warning("firewall", obstacle.summary(), obstacle.fixCommand())
-                : failed("firewall", obstacle.summary(), obstacle.fixCommand());
+    static Finding firewallFinding(FirewallConflicts.Conflict conflict) {
+        return conflict.hook() == FirewallConflicts.Hook.INPUT
+                ? warning("firewall", conflict.summary(), conflict.fixCommand())
+                : failed("firewall", conflict.summary(), conflict.fixCommand());
     }
 
     /** Checks a port that a new node would use. */
-    static Finding free(String port, String option, boolean taken) {
-        return taken
+    static Finding checkPortAvailable(String port, String option, boolean inUse) {
+        return inUse
                 ? warning(
                         "port", port + " is taken by another program", "a node here needs " + option + " with another")
                 : ok("port", port + " is free");
     }
 
-    /** @param sent null if nothing was sent */
-    static Finding mtu(Under under, @Nullable Sent sent) {
-        String name = under.interfaceName();
-        if (under.largest() > under.linkMtu()) {
+    /** @param probe null if no probe was sent */
+    static Finding checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
+        String name = path.interfaceName();
+        if (path.maxPacketSize() > path.linkMtu()) {
             return failed(
                     "mtu",
-                    name + " has " + under.mtu() + ", too much for " + under.linkMtu() + " of " + under.link(),
-                    "ip link set dev " + name + " mtu " + (under.linkMtu() - OVERHEAD_6));
+                    name + " has " + path.mtu() + ", too much for " + path.linkMtu() + " of " + path.link(),
+                    "ip link set dev " + name + " mtu " + (path.linkMtu() - IPV6_OVERHEAD));
         }
-        if (sent != null && sent.small() && !sent.large()) {
-            String mend = sent.told() > 0
-                    ? "ip link set dev " + under.link() + " mtu " + sent.told() + ", then start the node again"
-                    : "lower the MTU of " + under.link() + ", then start the node again";
+        if (probe != null && probe.smallReplied() && !probe.largeReplied()) {
+            String remedy = probe.reportedMtu() > 0
+                    ? "ip link set dev " + path.link() + " mtu " + probe.reportedMtu() + ", then start the node again"
+                    : "lower the MTU of " + path.link() + ", then start the node again";
             return failed(
                     "mtu",
-                    "packets of " + under.largest() + " bytes do not get to " + under.to() + ", smaller do",
-                    mend);
+                    "packets of " + path.maxPacketSize() + " bytes do not get to " + path.destination()
+                            + ", smaller do",
+                    remedy);
         }
-        String measured = sent == null || !sent.small() ? "" : ", and such packets get to " + under.to();
+        String measured =
+                probe == null || !probe.smallReplied() ? "" : ", and such packets get to " + path.destination();
         return ok(
                 "mtu",
-                name + " has " + under.mtu() + ", which fits into " + under.linkMtu() + " of " + under.link()
-                        + measured);
+                name + " has " + path.mtu() + ", which fits into " + path.linkMtu() + " of " + path.link() + measured);
     }
 }

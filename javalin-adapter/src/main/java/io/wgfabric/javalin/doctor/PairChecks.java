@@ -9,20 +9,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Finds out why two nodes do not reach each other, from what managers know about both. Pure. */
+/** Diagnoses connectivity between two nodes from what the managers know about them. All methods are pure functions. */
 public final class PairChecks {
-    /** The longest life of a WireGuard session (REJECT_AFTER_TIME). */
-    private static final long SESSION_SECONDS = 180;
+    /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
+    private static final long MAX_SESSION_SECONDS = 180;
 
     private PairChecks() {}
 
     /**
-     * One end of a pair.
+     * One of the two nodes being diagnosed.
      *
-     * @param node the node, as {@code GET /v1/nodes/ID} tells it
-     * @param pairs its pairs, as {@code GET /v1/nodes/ID/pairs} lists them
+     * @param node the response to {@code GET /v1/nodes/ID}
+     * @param pairs the items of {@code GET /v1/nodes/ID/pairs}
      */
-    public record End(JsonNode node, JsonNode pairs) {
+    public record PairMember(JsonNode node, JsonNode pairs) {
         private String name() {
             return node.path("name").asString();
         }
@@ -35,7 +35,7 @@ public final class PairChecks {
             return node.path("status").asString().equals("online");
         }
 
-        private @Nullable JsonNode pairWith(End other) {
+        private @Nullable JsonNode pairWith(PairMember other) {
             for (JsonNode pair : pairs) {
                 if (pair.path("node").asString().equals(other.node().path("id").asString())) {
                     return pair;
@@ -44,45 +44,45 @@ public final class PairChecks {
             return null;
         }
 
-        /** Returns the port at which others reach the node, as text for a firewall's administrator. */
-        private String port() {
+        /** Describes the node's WireGuard port for use in firewall advice. */
+        private String describePort() {
             return node.path("endpoints").path("mainPort").asInt() + "/udp of " + name();
         }
     }
 
-    /** Checks both nodes, and then the pair: while one of the nodes is away, nothing is known about the pair. */
-    public static List<Finding> look(End one, End other) {
-        List<Finding> found = new ArrayList<>(List.of(standing(one), standing(other)));
-        if (one.isOnline() && other.isOnline() && !one.isDevice() && !other.isDevice()) {
-            found.add(pair(one, other));
-            found.add(pair(other, one));
+    /** Checks both nodes and then, if both are online agents, the path between them in each direction. */
+    public static List<Finding> diagnose(PairMember first, PairMember second) {
+        List<Finding> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
+        if (first.isOnline() && second.isOnline() && !first.isDevice() && !second.isDevice()) {
+            findings.add(checkPath(first, second));
+            findings.add(checkPath(second, first));
         }
-        return found;
+        return findings;
     }
 
-    private static Finding standing(End end) {
-        String status = end.node().path("status").asString();
-        String found =
-                end.name() + " is " + status + ", " + end.node().path("cause").asString();
+    private static Finding checkNodeStatus(PairMember member) {
+        String status = member.node().path("status").asString();
+        String message = member.name() + " is " + status + ", "
+                + member.node().path("cause").asString();
         return switch (status) {
             case "online" ->
-                found.contains("two places")
-                        ? failed("node", found, "until then both lose packets")
-                        : ok("node", end.name() + " is online");
-            case "quarantined" -> failed("node", found, "fabric node release " + end.name());
-            case "pending" -> failed("node", found, "fabric node approve " + end.name());
+                message.contains("two places")
+                        ? failed("node", message, "until then both lose packets")
+                        : ok("node", member.name() + " is online");
+            case "quarantined" -> failed("node", message, "fabric node release " + member.name());
+            case "pending" -> failed("node", message, "fabric node approve " + member.name());
             default ->
                 failed(
                         "node",
-                        found,
-                        end.isDevice()
+                        message,
+                        member.isDevice()
                                 ? "switch its tunnel on, and let the UDP port of 'fabric device gateways' through firewalls"
                                 : "start its agent, or look at what that logs");
         };
     }
 
-    private static Finding pair(End from, End to) {
-        String way = from.name() + " to " + to.name();
+    private static Finding checkPath(PairMember from, PairMember to) {
+        String direction = from.name() + " to " + to.name();
         JsonNode pair = from.pairWith(to);
         if (pair == null) {
             return warning("pair", from.name() + " has not told of " + to.name() + " yet", "ask again in a minute");
@@ -90,16 +90,17 @@ public final class PairChecks {
         if (pair.path("path").asString().equals("relayed")) {
             return warning(
                     "pair",
-                    way + " goes through " + pair.path("via").asString("a hub"),
-                    "for a direct way let " + from.port() + " or " + to.port() + " through firewalls and NATs");
+                    direction + " goes through " + pair.path("via").asString("a hub"),
+                    "for a direct way let " + from.describePort() + " or " + to.describePort()
+                            + " through firewalls and NATs");
         }
-        long age = pair.path("handshakeSeconds").asLong(Long.MAX_VALUE);
-        return age <= SESSION_SECONDS
-                ? ok("pair", way + " is direct, with a handshake " + age + " s ago")
+        long handshakeAge = pair.path("handshakeSeconds").asLong(Long.MAX_VALUE);
+        return handshakeAge <= MAX_SESSION_SECONDS
+                ? ok("pair", direction + " is direct, with a handshake " + handshakeAge + " s ago")
                 : failed(
                         "pair",
-                        way + " has no session",
-                        "let " + to.port()
+                        direction + " has no session",
+                        "let " + to.describePort()
                                 + " through firewalls, or make a node a hub that both reach: fabric node hub");
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Finds out what is wrong with a machine, the node on it and the managers that it knows. Probes gather facts; checks,
- * which are pure, judge them.
+ * Diagnostics behind {@code fabric doctor} for a host, its node and the managers. Probes collect facts, and pure check
+ * functions evaluate them.
  */
 @NullMarked
 package io.wgfabric.javalin.doctor;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.doctor.Finding;
-import io.wgfabric.javalin.doctor.Finding.Result;
+import io.wgfabric.javalin.doctor.Finding.Severity;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,10 +63,10 @@ class DoctorCommandTest {
     @Test
     void tableFitsEightyColumnsAndListsFailuresFirst() {
         List<Finding> findings = List.of(
-                new Finding("certificate", Result.OK, "valid until 2026-03-08T00:00:00Z", ""),
+                new Finding("certificate", Severity.OK, "valid until 2026-03-08T00:00:00Z", ""),
                 new Finding(
                         "state",
-                        Result.FAILED,
+                        Severity.FAILED,
                         "m1 has " + "a".repeat(200),
                         "replace it ".repeat(20).strip()));
 

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.javalin.doctor.Finding.Result;
+import io.wgfabric.javalin.doctor.Finding.Severity;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -18,37 +18,37 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the doctor at real managers with real faults. */
+/** Runs the diagnostics against real managers with injected faults. */
 class DoctorTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private List<Finding> look(String name) {
-        return Doctor.look(root.resolve(name), null, false, InstantSource.system());
+    private List<Finding> diagnose(String name) {
+        return Doctor.diagnose(root.resolve(name), null, false, InstantSource.system());
     }
 
     private static List<String> failures(List<Finding> findings) {
         return findings.stream()
-                .filter(finding -> finding.result() == Result.FAILED)
-                .map(finding -> finding.check() + " " + finding.line())
+                .filter(finding -> finding.severity() == Severity.FAILED)
+                .map(finding -> finding.check() + " " + finding.summary())
                 .toList();
     }
 
     @Test
-    void managerInOrderHasNoFailureAndWhatIsWrongIsFound() throws Exception {
+    void passesHealthyManagerAndDetectsFaults() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer server = cluster.init("m1");
             int port = server.settings().port();
 
-            List<Finding> healthy = look("m1");
+            List<Finding> healthy = diagnose("m1");
             assertEquals(List.of(), failures(healthy));
             assertTrue(healthy.contains(Finding.ok("manager", "m1 answers at 127.0.0.1:" + port)), healthy.toString());
             assertTrue(healthy.contains(Finding.ok("clock", "m1 has the same time")), healthy.toString());
 
             Path key = root.resolve("m1/node/wireguard.json");
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
-            assertEquals(List.of("rights others may read " + key + ": chmod 600 " + key), failures(look("m1")));
+            assertEquals(List.of("rights others may read " + key + ": chmod 600 " + key), failures(diagnose("m1")));
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
 
             server.close();
@@ -59,32 +59,33 @@ class DoctorTest {
                                     + "/tcp: start the manager: fabric server run",
                             "manager none answers at 127.0.0.1:" + port
                                     + ": start it, let the port through, or 'fabric node remove' it"),
-                    failures(look("m1")));
-            try (ServerSocket other = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-                Thread closer = new Thread(() -> closeAll(other), "another-program");
+                    failures(diagnose("m1")));
+            try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
+                Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");
                 closer.start();
-                assertTrue(failures(look("m1")).get(0).startsWith("port " + port + "/tcp is taken, and this manager"));
+                assertTrue(
+                        failures(diagnose("m1")).get(0).startsWith("port " + port + "/tcp is taken, and this manager"));
             }
         }
     }
 
-    /** Accepts connections and closes them, as no manager would. */
-    private static void closeAll(ServerSocket socket) {
+    /** Simulates an unrelated process that accepts connections and closes them. */
+    private static void acceptAndClose(ServerSocket socket) {
         try {
             while (true) {
                 socket.accept().close();
             }
         } catch (IOException closed) {
-            // The test is over.
+            // The test has finished.
         }
     }
 
     @Test
-    void managerOfAnotherTimeIsFoundOutThoughItsCertificateIsNotValidYet() throws Exception {
+    void detectsClockSkewDespiteNotYetValidCertificate() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             cluster.init("m1", InstantSource.offset(InstantSource.system(), Duration.ofHours(1)));
 
-            List<String> failures = failures(look("m1"));
+            List<String> failures = failures(diagnose("m1"));
 
             assertTrue(
                     failures.stream()
@@ -104,35 +105,37 @@ class DoctorTest {
     }
 
     @Test
-    void operatorsMachineIsAskedOnlyForItsManagers() throws Exception {
+    void checksOnlyManagersFromWorkstation() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             cluster.init("m1");
 
-            List<Finding> found = Doctor.look(
+            List<Finding> findings = Doctor.diagnose(
                     root.resolve("nothing"), root.resolve("m1/operator.json"), true, InstantSource.system());
 
             assertEquals(
                     List.of("manager", "clock", "state"),
-                    found.stream().map(Finding::check).toList());
-            assertEquals(List.of(), failures(found));
+                    findings.stream().map(Finding::check).toList());
+            assertEquals(List.of(), failures(findings));
         }
     }
 
     @Test
-    void machineWithoutANodeIsLookedAtForOne() {
-        List<Finding> found = look("nothing");
+    void checksPrerequisitesOnHostWithoutNode() {
+        List<Finding> findings = diagnose("nothing");
 
-        assertEquals("root", found.get(0).check());
+        assertEquals("root", findings.get(0).check());
         assertEquals(
                 4,
-                found.stream().filter(finding -> finding.check().equals("port")).count());
-        assertTrue(found.stream().noneMatch(finding -> finding.check().equals("manager")));
+                findings.stream()
+                        .filter(finding -> finding.check().equals("port"))
+                        .count());
+        assertTrue(findings.stream().noneMatch(finding -> finding.check().equals("manager")));
     }
 
     @Test
-    void damagedFolderIsNamed() throws Exception {
+    void reportsCorruptDataDirectory() throws Exception {
         Files.writeString(Files.createDirectories(root.resolve("m1")).resolve("settings.json"), "{");
 
-        assertTrue(failures(look("m1")).get(0).startsWith("data " + root.resolve("m1") + " cannot be read: "));
+        assertTrue(failures(diagnose("m1")).get(0).startsWith("data " + root.resolve("m1") + " cannot be read: "));
     }
 }

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.javalin.doctor.Finding.Result;
-import io.wgfabric.javalin.doctor.NodeChecks.Holder;
-import io.wgfabric.javalin.doctor.NodeChecks.Sent;
-import io.wgfabric.javalin.doctor.NodeChecks.Under;
-import io.wgfabric.javalin.doctor.NodeChecks.Wire;
+import io.wgfabric.javalin.doctor.Finding.Severity;
+import io.wgfabric.javalin.doctor.NodeChecks.InterfaceState;
+import io.wgfabric.javalin.doctor.NodeChecks.MtuProbeResult;
+import io.wgfabric.javalin.doctor.NodeChecks.PortOwner;
+import io.wgfabric.javalin.doctor.NodeChecks.UnderlayPath;
 import java.net.DatagramSocket;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -16,141 +16,157 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class NodeChecksTest {
-    private static final Instant MADE = Instant.parse("2026-03-01T00:00:00Z");
-    private static final Instant UNTIL = MADE.plus(Duration.ofDays(7));
-    private static final String START = "fabric peer run --data /d";
+    private static final Instant NOT_BEFORE = Instant.parse("2026-03-01T00:00:00Z");
+    private static final Instant NOT_AFTER = NOT_BEFORE.plus(Duration.ofDays(7));
+    private static final String START_COMMAND = "fabric peer run --data /d";
 
-    private static Finding certificate(Duration after) {
-        return NodeChecks.certificate(MADE, UNTIL, MADE.plus(after), Duration.ofHours(1), START);
+    private static Finding checkCertificateAtAge(Duration age) {
+        return NodeChecks.checkCertificate(
+                NOT_BEFORE, NOT_AFTER, NOT_BEFORE.plus(age), Duration.ofHours(1), START_COMMAND);
     }
 
-    private static String failed(Finding finding) {
-        assertEquals(Result.FAILED, finding.result(), finding.line());
-        return finding.line();
+    private static String assertFailed(Finding finding) {
+        assertEquals(Severity.FAILED, finding.severity(), finding.summary());
+        return finding.summary();
     }
 
     @Test
-    void certificateIsWarnedOfBeforeItExpiresAndFailsAfter() {
-        assertEquals(Result.OK, certificate(Duration.ofDays(5)).result());
-        Finding late = certificate(Duration.ofDays(6));
-        assertEquals(Result.WARNING, late.result());
+    void warnsBeforeCertificateExpiresAndFailsAfter() {
+        assertEquals(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)).severity());
+        Finding overdue = checkCertificateAtAge(Duration.ofDays(6));
+        assertEquals(Severity.WARNING, overdue.severity());
         assertEquals(
                 "valid until 2026-03-08T00:00:00Z, and should have been renewed: start the node, or mend what its log"
-                        + " says: " + START,
-                late.line());
+                        + " says: " + START_COMMAND,
+                overdue.summary());
         assertEquals(
-                "it expired at 2026-03-08T00:00:00Z: start the node, and it renews: " + START,
-                failed(certificate(Duration.ofDays(8))));
+                "it expired at 2026-03-08T00:00:00Z: start the node, and it renews: " + START_COMMAND,
+                assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
     }
 
     @Test
-    void certificateThatIsTooOldMeansToAskAnOperator() {
-        assertTrue(failed(certificate(Duration.ofDays(38))).endsWith("fabric node renew NAME"));
+    void suggestsNodeRenewForLongExpiredCertificate() {
+        assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node renew NAME"));
     }
 
     @Test
-    void certificateOfTheFutureMeansTheClock() {
+    void attributesNotYetValidCertificateToClockSkew() {
         assertEquals(
                 "it is valid only from 2026-03-01T00:00:00Z on: set the clock of this machine, with NTP",
-                failed(certificate(Duration.ofHours(-1))));
-        Instant before = MADE.minusSeconds(3600);
+                assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
+        Instant before = NOT_BEFORE.minusSeconds(3600);
         assertEquals(
                 "it is valid only from 2026-03-01T00:00:00Z on, since the clock of who issued it was ahead: start the"
-                        + " node, and it renews: " + START,
-                failed(NodeChecks.certificate(MADE, UNTIL, before, Duration.ofSeconds(1), START)));
+                        + " node, and it renews: " + START_COMMAND,
+                assertFailed(NodeChecks.checkCertificate(
+                        NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
         assertEquals(
                 "it is valid only from 2026-03-01T00:00:00Z on: compare the clock here with the managers', and set the"
                         + " wrong one by NTP",
-                failed(NodeChecks.certificate(MADE, UNTIL, before, null, START)));
+                assertFailed(NodeChecks.checkCertificate(NOT_BEFORE, NOT_AFTER, before, null, START_COMMAND)));
     }
 
     @Test
-    void portThatNobodyOrAnotherHasFails() {
+    void failsIfManagerPortIsClosedOrInUse() {
         assertEquals(
                 "nobody listens at 7443/tcp: start the manager: fabric server run",
-                failed(NodeChecks.listens(7443, "--port", Holder.NOBODY)));
+                assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.NONE)));
         assertEquals(
                 "7443/tcp is taken, and this manager does not answer there: look who has it (ss -ltnp) and stop that, or:"
                         + " fabric server run --port PORT",
-                failed(NodeChecks.listens(7443, "--port", Holder.ANOTHER)));
+                assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
         assertEquals(
-                Result.OK,
-                NodeChecks.listens(7443, "--port", Holder.THIS_MANAGER).result());
+                Severity.OK,
+                NodeChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER).severity());
         assertEquals(
                 "replication does not reach m2:7800: start that manager, or let the port through",
-                failed(NodeChecks.reaches("m2:7800", false)));
+                assertFailed(NodeChecks.checkReplication("m2:7800", false)));
     }
 
     @Test
-    void wireGuardsPortThatNobodyOrAnotherHasFails() {
+    void failsIfWireGuardPortIsUnboundOrInUse() {
         assertEquals(
-                "wgf0 is not there, and nobody has 51820/udp: start the node: " + START,
-                failed(NodeChecks.wire(new Wire("wgf0", false, 51_820, false), START)));
+                "wgf0 is not there, and nobody has 51820/udp: start the node: " + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, false), START_COMMAND)));
         assertEquals(
-                "another program has 51820/udp, and wgf0 is not there: stop that program (ss -lunp), then: " + START,
-                failed(NodeChecks.wire(new Wire("wgf0", false, 51_820, true), START)));
+                "another program has 51820/udp, and wgf0 is not there: stop that program (ss -lunp), then: "
+                        + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, true), START_COMMAND)));
         assertEquals(
-                "nobody has 51820/udp, though wgf0 is there: start the node: " + START,
-                failed(NodeChecks.wire(new Wire("wgf0", true, 51_820, false), START)));
+                "nobody has 51820/udp, though wgf0 is there: start the node: " + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, false), START_COMMAND)));
         assertEquals(
-                Result.OK,
-                NodeChecks.wire(new Wire("wgf0", true, 51_820, true), START).result());
+                Severity.OK,
+                NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, true), START_COMMAND)
+                        .severity());
     }
 
     @Test
-    void portOfNodeToComeIsLookedAt() throws Exception {
+    void warnsIfDefaultPortIsInUse() throws Exception {
         int port;
         try (DatagramSocket udp = new DatagramSocket(0);
                 ServerSocket tcp = new ServerSocket(0)) {
             port = tcp.getLocalPort();
-            assertTrue(HostProbe.isUdpTaken(udp.getLocalPort()));
-            assertTrue(HostProbe.isTcpTaken(port));
+            assertTrue(HostProbe.isUdpPortInUse(udp.getLocalPort()));
+            assertTrue(HostProbe.isTcpPortInUse(port));
         }
-        assertFalse(HostProbe.isTcpTaken(port));
-        Finding taken = NodeChecks.free("51820/udp", "--wireguard-port", true);
-        assertEquals(Result.WARNING, taken.result());
+        assertFalse(HostProbe.isTcpPortInUse(port));
+        Finding inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
+        assertEquals(Severity.WARNING, inUse.severity());
         assertEquals(
-                "51820/udp is taken by another program: a node here needs --wireguard-port with another", taken.line());
+                "51820/udp is taken by another program: a node here needs --wireguard-port with another",
+                inUse.summary());
         assertEquals(
-                Result.OK,
-                NodeChecks.free("51820/udp", "--wireguard-port", false).result());
+                Severity.OK,
+                NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", false)
+                        .severity());
     }
 
-    private static Under under(int mtu, int linkMtu, boolean v6) {
-        return new Under("wgf0", mtu, "eth0", linkMtu, "192.0.2.1", v6);
+    private static UnderlayPath underlay(int mtu, int linkMtu, boolean ipv6) {
+        return new UnderlayPath("wgf0", mtu, "eth0", linkMtu, "192.0.2.1", ipv6);
     }
 
     @Test
-    void interfaceThatIsTooLargeForItsLinkFails() {
+    void failsIfMtuExceedsLinkMtu() {
         assertEquals(
                 "wgf0 has 1420, too much for 1450 of eth0: ip link set dev wgf0 mtu 1370",
-                failed(NodeChecks.mtu(under(1420, 1450, false), null)));
-        assertEquals(Result.OK, NodeChecks.mtu(under(1440, 1500, false), null).result());
+                assertFailed(NodeChecks.checkMtu(underlay(1420, 1450, false), null)));
         assertEquals(
-                Result.FAILED, NodeChecks.mtu(under(1440, 1500, true), null).result());
+                Severity.OK,
+                NodeChecks.checkMtu(underlay(1440, 1500, false), null).severity());
+        assertEquals(
+                Severity.FAILED,
+                NodeChecks.checkMtu(underlay(1440, 1500, true), null).severity());
     }
 
     @Test
-    void pathThatCarriesLessThanItsLinkFails() {
-        Under under = under(1420, 1500, false);
+    void failsIfPathMtuIsTooSmall() {
+        UnderlayPath path = underlay(1420, 1500, false);
 
         assertEquals(
                 "packets of 1480 bytes do not get to 192.0.2.1, smaller do: ip link set dev eth0 mtu 1400, then start"
                         + " the node again",
-                failed(NodeChecks.mtu(under, new Sent(true, false, 1400))));
-        assertTrue(failed(NodeChecks.mtu(under, new Sent(true, false, 0))).contains("lower the MTU of eth0"));
+                assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 1400))));
+        assertTrue(assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 0)))
+                .contains("lower the MTU of eth0"));
         assertEquals(
-                Result.OK,
-                NodeChecks.mtu(under, new Sent(false, false, 0)).result(),
+                Severity.OK,
+                NodeChecks.checkMtu(path, new MtuProbeResult(false, false, 0)).severity(),
                 "who answers no echo says nothing about sizes");
-        assertEquals(Result.OK, NodeChecks.mtu(under, new Sent(true, true, 0)).result());
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkMtu(path, new MtuProbeResult(true, true, 0)).severity());
     }
 
     @Test
-    void whatRoutersTellIsRead() {
-        assertEquals(1400, HostProbe.told("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
-        assertEquals(1320, HostProbe.told("ping: local error: message too long, mtu=1320\n"));
-        assertEquals(1280, HostProbe.told("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
-        assertEquals(0, HostProbe.told("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
+    void parsesMtuFromPingOutput() {
+        assertEquals(
+                1400, HostProbe.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
+        assertEquals(1320, HostProbe.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
+        assertEquals(1280, HostProbe.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
+        assertEquals(0, HostProbe.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
     }
 }

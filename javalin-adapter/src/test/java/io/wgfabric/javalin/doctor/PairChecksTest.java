@@ -8,28 +8,28 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 class PairChecksTest {
-    private static PairChecks.End end(String id, String status, String pair) {
+    private static PairChecks.PairMember member(String id, String status, String pair) {
         JsonNode node = Json.mapper().readTree("""
                 {"id":"n-%s","name":"%s","status":"%s","cause":"its heartbeats arrive",
                  "endpoints":{"mainPort":51820}}""".formatted(id, id, status));
-        return new PairChecks.End(node, Json.mapper().readTree("[" + pair + "]"));
+        return new PairChecks.PairMember(node, Json.mapper().readTree("[" + pair + "]"));
     }
 
-    private static List<String> look(PairChecks.End one, PairChecks.End other) {
-        return PairChecks.look(one, other).stream()
-                .map(finding -> finding.result().text() + ' ' + finding.line())
+    private static List<String> diagnose(PairChecks.PairMember first, PairChecks.PairMember second) {
+        return PairChecks.diagnose(first, second).stream()
+                .map(finding -> finding.severity().label() + ' ' + finding.summary())
                 .toList();
     }
 
     @Test
-    void aNodeThatIsNotThereIsNamedFirstAndAlone() {
+    void skipsPathChecksIfNodeIsUnavailable() {
         assertEquals(
                 List.of("ok web is online", "FAILED db is quarantined, its heartbeats arrive: fabric node release db"),
-                look(end("web", "online", ""), end("db", "quarantined", "")));
+                diagnose(member("web", "online", ""), member("db", "quarantined", "")));
     }
 
     @Test
-    void eachEndSaysHowItReachesTheOther() {
+    void reportsPathInBothDirections() {
         assertEquals(
                 List.of(
                         "ok web is online",
@@ -37,16 +37,16 @@ class PairChecksTest {
                         "ok web to db is direct, with a handshake 12 s ago",
                         "warn db to web goes through m1: for a direct way let 51820/udp of db or 51820/udp of web"
                                 + " through firewalls and NATs"),
-                look(
-                        end("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\",\"handshakeSeconds\":12}"),
-                        end("db", "online", "{\"node\":\"n-web\",\"path\":\"relayed\",\"via\":\"m1\"}")));
+                diagnose(
+                        member("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\",\"handshakeSeconds\":12}"),
+                        member("db", "online", "{\"node\":\"n-web\",\"path\":\"relayed\",\"via\":\"m1\"}")));
     }
 
     @Test
-    void aPairWithoutASessionFails() {
-        List<String> lines = look(
-                end("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\"}"),
-                end("db", "online", "{\"node\":\"n-x\",\"path\":\"direct\"}"));
+    void failsWithoutWireGuardSession() {
+        List<String> lines = diagnose(
+                member("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\"}"),
+                member("db", "online", "{\"node\":\"n-x\",\"path\":\"direct\"}"));
         assertEquals(
                 "FAILED web to db has no session: let 51820/udp of db through firewalls, or make a node a hub that both"
                         + " reach: fabric node hub",

@@ -21,37 +21,37 @@ import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Asks managers for their time, even if the clocks are so far apart that no other request works. */
-final class ManagerClock {
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+/** Measures a manager's clock offset, even when the skew is so large that other requests fail. */
+final class ClockOffsetProbe {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final HttpClient client;
     private final InstantSource clock;
 
-    /** @param trust decides which managers are believed, whatever the time */
-    ManagerClock(ClusterTrustManager trust, InstantSource clock) {
+    /** @param trust decides which managers are trusted; validity periods are ignored */
+    ClockOffsetProbe(ClusterTrustManager trust, InstantSource clock) {
         this.clock = clock;
         client = HttpClient.newBuilder()
-                .sslContext(TlsContexts.context(new AnyTime(trust)))
-                .connectTimeout(LIMIT)
+                .sslContext(TlsContexts.context(new ExpiryIgnoringTrustManager(trust)))
+                .connectTimeout(TIMEOUT)
                 .build();
     }
 
     /**
-     * Returns how far a manager's clock is ahead of this machine's, to about a second. It blocks for some seconds at
-     * most and sends nothing secret.
+     * Returns how far a manager's clock is ahead of the local clock, to about a second. Blocks for a few seconds at
+     * most and sends no secrets.
      *
-     * @return empty if the manager does not answer, does not belong to the cluster, or tells no time
+     * @return empty if the manager is unreachable, is not in the cluster or reports no time
      */
-    Optional<Duration> ahead(String manager) {
+    Optional<Duration> offset(String manager) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + "/healthz"))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .build();
-        Instant asked = clock.instant();
+        Instant sentAt = clock.instant();
         try {
             HttpResponse<Void> response = client.send(request, BodyHandlers.discarding());
-            Instant answered = clock.instant();
-            return response.headers().firstValue("Date").map(text -> ahead(text, asked, answered));
+            Instant receivedAt = clock.instant();
+            return response.headers().firstValue("Date").map(header -> offset(header, sentAt, receivedAt));
         } catch (IOException | DateTimeException e) {
             return Optional.empty();
         } catch (InterruptedException e) {
@@ -61,23 +61,24 @@ final class ManagerClock {
     }
 
     /**
-     * Computes the difference of the clocks. The date names the second that has begun, so half a second is added, and
-     * also half of the time that the answer took.
+     * Computes the clock offset at the midpoint of the round trip. The {@code Date} header is truncated to seconds, so
+     * half a second is added.
      */
-    static Duration ahead(String date, Instant asked, Instant answered) {
-        Instant told =
+    static Duration offset(String date, Instant sentAt, Instant receivedAt) {
+        Instant remoteTime =
                 ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
-        Instant middle = asked.plus(Duration.between(asked, answered).dividedBy(2));
-        return Duration.between(middle, told.plusMillis(500));
+        Instant midpoint = sentAt.plus(Duration.between(sentAt, receivedAt).dividedBy(2));
+        return Duration.between(midpoint, remoteTime.plusMillis(500));
     }
 
     /**
-     * Believes a manager of the cluster even if its certificate is not valid now, since its clock or ours may be wrong.
+     * Trusts a manager of the cluster even if its certificate is expired or not yet valid, because either clock may be
+     * wrong.
      */
-    private static final class AnyTime extends X509ExtendedTrustManager {
+    private static final class ExpiryIgnoringTrustManager extends X509ExtendedTrustManager {
         private final ClusterTrustManager trust;
 
-        AnyTime(ClusterTrustManager trust) {
+        ExpiryIgnoringTrustManager(ClusterTrustManager trust) {
             this.trust = trust;
         }
 
