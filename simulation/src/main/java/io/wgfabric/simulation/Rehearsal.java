@@ -66,7 +66,7 @@ public final class Rehearsal {
         Path data = folder.resolve("m1");
         ServerSettings settings = settings(freePort(), freePort());
         ServerEnvironment environment = new ServerEnvironment(
-                RestServer.FRONT,
+                RestServer.FRONTEND,
                 ReplicatedLogFactory::jgroups,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),

@@ -65,7 +65,7 @@ final class ServerCommand {
 
     private static ServerEnvironment environment(PrintWriter err, ReplicatedLogFactory replication) {
         return new ServerEnvironment(
-                RestServer.FRONT,
+                RestServer.FRONTEND,
                 replication,
                 new InProcessAgentLauncher(),
                 InstantSource.system(),

@@ -24,87 +24,91 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes connections by {@link ConnectionLimits}. Jetty's own timeouts begin anew with every byte, so a client that
- * sends one from time to time outlives them; these do not. Thread-safe.
+ * Enforces {@link ConnectionLimits} by closing connections. Jetty's idle timeouts restart with every byte, so a client
+ * can evade them by trickling data; these deadlines are absolute. Thread-safe.
  *
- * <p>A connection is either between requests, and then its next one must come in time, or has some under way, and then
- * each of them must end in time. So a handshake or headers that never end need no clock of their own.
+ * <p>A connection is either idle, with a deadline for its next request, or has requests in flight, each with a deadline
+ * to complete. A stalled handshake or stalled headers therefore need no separate timer.
  */
 final class ConnectionGuard extends Handler.Wrapper implements Connection.Listener, SslHandshakeListener {
-    private static final String ASKED = ConnectionGuard.class.getName() + ".asked";
+    private static final String REQUEST_ATTRIBUTE = ConnectionGuard.class.getName() + ".asked";
 
     private final ConnectionLimits limits;
     private final RestService service;
-    private final Map<EndPoint, Client> clients = new ConcurrentHashMap<>();
+    private final Map<EndPoint, ClientConnection> clients = new ConcurrentHashMap<>();
 
-    /** Connections that have shown no credential yet, by source. */
-    private final FairConnectionLimiter<Client> newcomers;
+    /** Unauthenticated connections, grouped by source address. */
+    private final FairConnectionLimiter<ClientConnection> unauthenticated;
 
-    /** The other connections, by the node or operator whose credential they have shown. */
-    private final FairConnectionLimiter<Client> known;
+    /** Authenticated connections, grouped by node or operator. */
+    private final FairConnectionLimiter<ClientConnection> authenticated;
 
-    /** The answers that wait to be read, in KiB. */
-    private final SourceCount unread =
-            new SourceCount(ConnectionLimits.UNREAD_KIB, ConnectionLimits.UNREAD_KIB / ConnectionLimits.SHARE);
+    /** The memory held by responses that clients have not read yet, in KiB. */
+    private final PerSourceQuota responseBuffers = new PerSourceQuota(
+            ConnectionLimits.MAX_UNREAD_KIB, ConnectionLimits.MAX_UNREAD_KIB / ConnectionLimits.SOURCE_SHARE_DIVISOR);
 
     ConnectionGuard(Handler next, ConnectionLimits limits, RestService service) {
         super(next);
         this.limits = limits;
         this.service = service;
-        newcomers = new FairConnectionLimiter<>(limits.newcomers(), limits.newcomers(), true);
-        known = new FairConnectionLimiter<>(limits.known(), limits.knownOfOne(), false);
+        unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
+        authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
     }
 
-    /** Returns what hears from the handler about the connection of a request. */
+    /** Returns the callback through which the handler controls a request's connection. */
     static io.wgfabric.manager.http.RestRequest.Connection of(Request request) {
-        return request.getAttribute(ASKED) instanceof Asked asked
-                ? asked
+        return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
+                ? inFlight
                 : io.wgfabric.manager.http.RestRequest.Connection.NOOP;
     }
 
-    /** Returns the number of connections that have shown no credential. */
-    int newcomers() {
-        return newcomers.size();
+    /** Returns the number of unauthenticated connections. */
+    int unauthenticatedCount() {
+        return unauthenticated.size();
     }
 
     @Override
     public void onOpened(Connection connection) {
-        // A connection within TLS belongs to the same client, so it does not count.
+        // Count only the outer TLS connection; the inner one belongs to the same client.
         if (connection instanceof SslConnection tls) {
             String address = tls.getEndPoint().getRemoteSocketAddress() instanceof InetSocketAddress remote
                     ? remote.getAddress().getHostAddress()
                     : "";
-            Client client = new Client(getServer().getScheduler(), tls.getEndPoint(), address);
+            ClientConnection client = new ClientConnection(getServer().getScheduler(), tls.getEndPoint(), address);
             clients.put(tls.getEndPoint(), client);
             client.schedule(limits.firstRequest().toMillis(), TimeUnit.MILLISECONDS);
-            client.came();
+            client.onOpened();
         }
     }
 
-    /** @param decrypted the end point within TLS */
-    private @Nullable Client client(EndPoint decrypted) {
+    /**
+     * Returns the client of a connection.
+     *
+     * @param decrypted the endpoint inside the TLS connection
+     */
+    private @Nullable ClientConnection client(EndPoint decrypted) {
         return decrypted instanceof SslEndPoint inner
                 ? clients.get(inner.getSslConnection().getEndPoint())
                 : null;
     }
 
-    private static void cut(@Nullable Client client) {
+    private static void evict(@Nullable ClientConnection client) {
         if (client != null) {
             client.onTimeoutExpired();
         }
     }
 
-    /** Counts a client that shows a member's certificate as known before its first request. */
+    /** Marks a client that presents a node certificate as authenticated before its first request. */
     @Override
     public void handshakeSucceeded(Event event) {
-        Client client = client(event.getEndPoint());
+        ClientConnection client = client(event.getEndPoint());
         try {
             if (client != null
                     && event.getSSLEngine().getSession().getPeerCertificates() instanceof X509Certificate[] chain) {
-                service.memberId(chain).ifPresent(client::known);
+                service.memberId(chain).ifPresent(client::markAuthenticated);
             }
         } catch (SSLPeerUnverifiedException e) {
-            // The client shows no certificate, like most operators.
+            // The client presented no certificate, which is normal for operators.
             return;
         }
     }
@@ -112,40 +116,41 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
     @Override
     public void onClosed(Connection connection) {
         if (connection instanceof SslConnection tls) {
-            Client client = clients.remove(tls.getEndPoint());
+            ClientConnection client = clients.remove(tls.getEndPoint());
             if (client != null) {
-                client.left();
+                client.onClosed();
             }
         }
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        Client client = client(request.getConnectionMetaData().getConnection().getEndPoint());
+        ClientConnection client =
+                client(request.getConnectionMetaData().getConnection().getEndPoint());
         if (client != null) {
-            client.began();
-            Asked asked = new Asked(client);
-            request.setAttribute(ASKED, asked);
-            Request.addCompletionListener(request, failure -> asked.ended());
+            client.onRequestStart();
+            InFlightRequest inFlight = new InFlightRequest(client);
+            request.setAttribute(REQUEST_ATTRIBUTE, inFlight);
+            Request.addCompletionListener(request, failure -> inFlight.onCompleted());
         }
         return super.handle(request, response, callback);
     }
 
-    /** A request that is under way. */
-    private final class Asked implements io.wgfabric.manager.http.RestRequest.Connection {
-        private final Client client;
+    /** A request in flight, with its deadline and reserved response memory. */
+    private final class InFlightRequest implements io.wgfabric.manager.http.RestRequest.Connection {
+        private final ClientConnection client;
         private final Scheduler.Task deadline;
         private int heldKib;
-        private boolean over;
+        private boolean completed;
 
-        Asked(Client client) {
+        InFlightRequest(ClientConnection client) {
             this.client = client;
-            deadline = client.getScheduler().schedule(client::onTimeoutExpired, limits.answer());
+            deadline = client.getScheduler().schedule(client::onTimeoutExpired, limits.response());
         }
 
         @Override
         public void markAuthenticated(String id) {
-            client.known(id);
+            client.markAuthenticated(id);
         }
 
         @Override
@@ -156,80 +161,80 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         @Override
         public synchronized boolean tryReserve(int bytes) {
             int kib = bytes / 1024;
-            if (over || !unread.take(client.address, kib)) {
+            if (completed || !responseBuffers.tryAcquire(client.address, kib)) {
                 return false;
             }
             heldKib += kib;
             return true;
         }
 
-        void ended() {
+        void onCompleted() {
             deadline.cancel();
             synchronized (this) {
-                over = true;
-                unread.release(client.address, heldKib);
+                completed = true;
+                responseBuffers.release(client.address, heldKib);
             }
-            client.ended();
+            client.onRequestEnd();
         }
     }
 
-    /** The client of one connection; it expires if the connection does nothing useful for too long. */
-    private final class Client extends CyclicTimeout {
+    /** The state of one client connection, which times out if it makes no progress. */
+    private final class ClientConnection extends CyclicTimeout {
         private final EndPoint endPoint;
         private final String address;
 
-        /** The client's source until it is known, then its node or operator. */
+        /** The source address until the client authenticates, then its node or operator. */
         private String owner;
 
-        private boolean isKnown;
-        private int underWay;
-        private boolean gone;
+        private boolean isAuthenticated;
+        private int activeRequests;
+        private boolean closed;
 
-        Client(Scheduler scheduler, EndPoint endPoint, String address) {
+        ClientConnection(Scheduler scheduler, EndPoint endPoint, String address) {
             super(scheduler);
             this.endPoint = endPoint;
             this.address = address;
             this.owner = SourceAddresses.normalize(address);
         }
 
-        void came() {
-            Client goes;
+        void onOpened() {
+            ClientConnection evicted;
             synchronized (this) {
-                goes = gone ? null : newcomers.add(owner, this);
+                evicted = closed ? null : unauthenticated.add(owner, this);
             }
-            cut(goes);
+            evict(evicted);
         }
 
-        synchronized void began() {
-            underWay++;
+        synchronized void onRequestStart() {
+            activeRequests++;
             cancel();
         }
 
-        void known(String whose) {
-            Client goes;
+        void markAuthenticated(String principal) {
+            ClientConnection evicted;
             synchronized (this) {
-                if (isKnown || gone) {
+                if (isAuthenticated || closed) {
                     return;
                 }
-                newcomers.remove(owner, this);
-                isKnown = true;
-                owner = whose;
-                goes = known.add(whose, this);
+                unauthenticated.remove(owner, this);
+                isAuthenticated = true;
+                owner = principal;
+                evicted = authenticated.add(principal, this);
             }
-            cut(goes);
+            evict(evicted);
         }
 
-        synchronized void ended() {
-            underWay--;
-            if (underWay == 0 && !gone) {
-                Duration next = isKnown ? limits.nextRequest() : limits.rest();
-                schedule(next.toMillis(), TimeUnit.MILLISECONDS);
+        synchronized void onRequestEnd() {
+            activeRequests--;
+            if (activeRequests == 0 && !closed) {
+                Duration timeout = isAuthenticated ? limits.nextRequest() : limits.unauthenticatedIdle();
+                schedule(timeout.toMillis(), TimeUnit.MILLISECONDS);
             }
         }
 
-        synchronized void left() {
-            gone = true;
-            (isKnown ? known : newcomers).remove(owner, this);
+        synchronized void onClosed() {
+            closed = true;
+            (isAuthenticated ? authenticated : unauthenticated).remove(owner, this);
             destroy();
         }
 

@@ -4,45 +4,45 @@ import io.wgfabric.manager.rest.RestService;
 import java.time.Duration;
 
 /**
- * All limits on connections, against clients that do little or come often. The numbers follow from the most memory that
- * Java may use.
+ * Connection timeouts and limits that protect against slow clients and connection floods. The default counts scale with
+ * the maximum heap size.
  *
- * @param firstRequest the time from the connection to the end of the first request's headers, TLS included; longer than
+ * @param firstRequest the timeout from connecting to the end of the first request's headers, including TLS; longer than
  *     the 8 s that an agent waits for a busy manager
- * @param rest the time that a connection without a credential stays open after an answer
- * @param idle the time that a connection stays open while nothing arrives or leaves
- * @param headers the time beyond {@code idle} from the end of one request to the end of the next one's headers,
- *     whatever arrives in between
- * @param body the time from the end of the headers to the end of the body
- * @param answer the time from the end of the headers to the end of the answer; nothing takes longer except the stream
- *     of a member, which has limits of its own
- * @param newcomers the most connections that have shown no credential; beyond them the oldest is closed
- * @param known the most connections of members and operators
- * @param knownOfOne the most connections of one member or operator
- * @param bodyKib the most memory for bodies that are still arriving, in KiB
+ * @param unauthenticatedIdle how long an unauthenticated connection stays open after a response
+ * @param idle how long a connection stays open without traffic
+ * @param headers added to {@code idle} to give the timeout from the end of one request to the end of the next request's
+ *     headers, regardless of traffic
+ * @param body the timeout from the end of the headers to the end of the body
+ * @param response the timeout from the end of the headers to the end of the response; a node's watch stream is exempt
+ *     and has its own limits
+ * @param maxUnauthenticated the maximum number of unauthenticated connections, beyond which the oldest is closed
+ * @param maxAuthenticated the maximum number of connections from nodes and operators
+ * @param maxPerPrincipal the maximum number of connections per node or operator
+ * @param bodyKib the maximum memory for partially received request bodies, in KiB
  */
 public record ConnectionLimits(
         Duration firstRequest,
-        Duration rest,
+        Duration unauthenticatedIdle,
         Duration idle,
         Duration headers,
         Duration body,
-        Duration answer,
-        int newcomers,
-        int known,
-        int knownOfOne,
+        Duration response,
+        int maxUnauthenticated,
+        int maxAuthenticated,
+        int maxPerPrincipal,
         int bodyKib) {
-    /** The part of a total limit that one source may use: a quarter. */
-    public static final int SHARE = 4;
+    /** The divisor that restricts one source to a quarter of a global limit. */
+    public static final int SOURCE_SHARE_DIVISOR = 4;
 
     private static final int HEAP_KIB =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 1024);
 
-    /** The memory of a connection that has sent a request, in KiB, as measured with TLS and HTTP/1.1. */
-    private static final int STRANGER_KIB = 100;
+    /** The approximate memory use of a TLS and HTTP/1.1 connection that has sent a request, in KiB. */
+    private static final int CONNECTION_KIB = 100;
 
-    /** The most memory for answers that wait to be read, in KiB: a quarter of what Java may use. */
-    static final int UNREAD_KIB = HEAP_KIB / 4;
+    /** The maximum memory for responses that clients have not read yet, in KiB: a quarter of the heap. */
+    static final int MAX_UNREAD_KIB = HEAP_KIB / 4;
 
     public static final ConnectionLimits DEFAULT = new ConnectionLimits(
             Duration.ofSeconds(15),
@@ -51,18 +51,18 @@ public record ConnectionLimits(
             Duration.ofSeconds(10),
             Duration.ofSeconds(10),
             Duration.ofSeconds(60),
-            HEAP_KIB / 8 / STRANGER_KIB,
+            HEAP_KIB / 8 / CONNECTION_KIB,
             RestService.MAX_STREAMS,
             64,
             HEAP_KIB / 16);
 
-    /** Returns the time from the end of one request to the end of the next one's headers. */
+    /** Returns the timeout from the end of one request to the end of the next request's headers. */
     Duration nextRequest() {
         return idle.plus(headers);
     }
 
-    /** Returns the most connections in total. Beyond them a client is not accepted, and waits in the system's queue. */
-    int connections() {
-        return newcomers + known + newcomers / 2;
+    /** Returns the maximum total number of connections. Further clients wait in the kernel's accept queue. */
+    int maxConnections() {
+        return maxUnauthenticated + maxAuthenticated + maxUnauthenticated / 2;
     }
 }

@@ -7,8 +7,9 @@ import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.rest.Problem;
 
 /**
- * Serves a manager in an application's own Javalin. It listens at the manager's port with TLS 1.3 and HTTP/2, and answers
- * the paths below {@value RequestHandler#API_PREFIX}; all others go to the application's routes.
+ * A Javalin plugin that mounts an embedded manager in an application. It listens on the manager's port with TLS 1.3 and
+ * HTTP/2 and handles the paths under {@value RequestHandler#API_PREFIX}. All other paths go to the application's
+ * routes.
  */
 public final class FabricPlugin extends Plugin<Void> {
     private final EmbeddedManager manager;

@@ -24,24 +24,27 @@ import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the requests below a path to a {@link RequestHandler} once their bodies are there, and all others to Javalin. A client
- * that sends or reads slowly holds no thread, which Javalin's own routes cannot promise; one that sends for too long is
- * refused, however little it pauses.
+ * Dispatches requests under a path prefix to a {@link RequestHandler} once their bodies have arrived, and all others to
+ * Javalin. Unlike Javalin's own routes, it never blocks a thread on a slow client. A request whose body takes too long
+ * is rejected even if data keeps trickling in.
  */
 final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     private final String prefix;
     private final RequestHandler handler;
-    private final Duration limit;
-    private final SourceCount gathering;
-    private final Function<Problem, RestResponse> refusals;
+    private final Duration bodyTimeout;
+    private final PerSourceQuota bodyBuffers;
+    private final Function<Problem, RestResponse> errorRenderer;
 
     JettyHandler(
-            String prefix, RequestHandler handler, ConnectionLimits limits, Function<Problem, RestResponse> refusals) {
+            String prefix,
+            RequestHandler handler,
+            ConnectionLimits limits,
+            Function<Problem, RestResponse> errorRenderer) {
         this.prefix = prefix;
         this.handler = handler;
-        this.refusals = refusals;
-        limit = limits.body();
-        gathering = new SourceCount(limits.bodyKib(), limits.bodyKib() / ConnectionLimits.SHARE);
+        this.errorRenderer = errorRenderer;
+        bodyTimeout = limits.body();
+        bodyBuffers = new PerSourceQuota(limits.bodyKib(), limits.bodyKib() / ConnectionLimits.SOURCE_SHARE_DIVISOR);
     }
 
     @Override
@@ -50,32 +53,32 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         if (!String.valueOf(in.getHttpURI().getPath()).startsWith(prefix)) {
             return super.handle(in, out, callback);
         }
-        Call call = new Call(in, out, callback);
+        JettyExchange exchange = new JettyExchange(in, out, callback);
         if (HttpMethod.GET.is(in.getMethod()) || HttpMethod.HEAD.is(in.getMethod()) || in.getLength() == 0) {
-            pass(call, new byte[0]);
+            dispatch(exchange, new byte[0]);
         } else if (in.getLength() > RequestHandler.MAX_BODY_BYTES) {
-            refuse(call, 413);
+            reject(exchange, 413);
         } else {
-            gather(call);
+            readBody(exchange);
         }
         return true;
     }
 
-    private void gather(Call call) {
-        String from = call.from();
-        long most = call.in().getLength() < 0
+    private void readBody(JettyExchange exchange) {
+        String remoteAddress = exchange.remoteAddress();
+        long maxBytes = exchange.in().getLength() < 0
                 ? RequestHandler.MAX_BODY_BYTES
-                : call.in().getLength();
-        int kib = (int) (most / 1024) + 1;
-        if (!gathering.take(from, kib)) {
-            refuse(call, 503);
+                : exchange.in().getLength();
+        int kib = (int) (maxBytes / 1024) + 1;
+        if (!bodyBuffers.tryAcquire(remoteAddress, kib)) {
+            reject(exchange, 503);
             return;
         }
         CompletableFuture<byte[]> body = new CompletableFuture<>();
-        // The body is copied: a buffer from asByteBufferAsync is back in the pool by then, and gets another request's
-        // bytes.
+        // Copy the body: a buffer from asByteBufferAsync returns to the pool and would be overwritten by another
+        // request.
         Content.Source.asByteArrayAsync(
-                call.in(),
+                exchange.in(),
                 RequestHandler.MAX_BODY_BYTES,
                 Promise.Invocable.from(InvocationType.NON_BLOCKING, (bytes, failure) -> {
                     if (failure == null) {
@@ -85,50 +88,51 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                     }
                 }));
         Thread reader = Thread.currentThread();
-        var unused = body.orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).whenComplete((bytes, failure) -> {
-            gathering.release(from, kib);
-            if (failure != null) {
-                refuse(
-                        call,
-                        failure instanceof TimeoutException
-                                ? 408
-                                : failure instanceof IllegalStateException ? 413 : 400);
-            } else if (reader.equals(Thread.currentThread())) {
-                pass(call, bytes);
-            } else {
-                passAside(call, bytes);
-            }
-        });
+        var unused = body.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((bytes, failure) -> {
+                    bodyBuffers.release(remoteAddress, kib);
+                    if (failure != null) {
+                        reject(
+                                exchange,
+                                failure instanceof TimeoutException
+                                        ? 408
+                                        : failure instanceof IllegalStateException ? 413 : 400);
+                    } else if (reader.equals(Thread.currentThread())) {
+                        dispatch(exchange, bytes);
+                    } else {
+                        dispatchOnPool(exchange, bytes);
+                    }
+                });
     }
 
-    /** Passes a request on by another thread, since its body came in on one that serves many connections. */
-    private void passAside(Call call, byte[] body) {
+    /** Dispatches a request on the thread pool, because its body arrived on a thread shared by many connections. */
+    private void dispatchOnPool(JettyExchange exchange, byte[] body) {
         try {
-            getServer().getThreadPool().execute(() -> pass(call, body));
+            getServer().getThreadPool().execute(() -> dispatch(exchange, body));
         } catch (RejectedExecutionException e) {
-            refuse(call, 503);
+            reject(exchange, 503);
         }
     }
 
-    private void pass(Call call, byte[] body) {
+    private void dispatch(JettyExchange exchange, byte[] body) {
         var unused = CompletableFuture.completedFuture(body)
-                .thenCompose(bytes -> handler.handle(call.request(bytes)))
-                .thenAccept(call::send)
+                .thenCompose(bytes -> handler.handle(exchange.request(bytes)))
+                .thenAccept(exchange::send)
                 .exceptionally(failure -> {
-                    call.callback().failed(failure);
+                    exchange.callback().failed(failure);
                     return null;
                 });
     }
 
-    private void refuse(Call call, int status) {
-        call.out().getHeaders().put(HttpHeader.CONNECTION, "close");
-        call.send(refusals.apply(Problem.ofHttp(status)));
+    private void reject(JettyExchange exchange, int status) {
+        exchange.out().getHeaders().put(HttpHeader.CONNECTION, "close");
+        exchange.send(errorRenderer.apply(Problem.ofHttp(status)));
     }
 
-    /** One request and its response, as Jetty has them. */
-    record Call(org.eclipse.jetty.server.Request in, org.eclipse.jetty.server.Response out, Callback callback)
+    /** A Jetty request together with its response and completion callback. */
+    record JettyExchange(org.eclipse.jetty.server.Request in, org.eclipse.jetty.server.Response out, Callback callback)
             implements RestResponse.StreamOutput {
-        String from() {
+        String remoteAddress() {
             return org.eclipse.jetty.server.Request.getRemoteAddr(in);
         }
 
@@ -139,14 +143,17 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                     in.getHttpURI().getQuery(),
                     this::header,
                     body,
-                    from(),
+                    remoteAddress(),
                     in.getAttribute(SslSessionData.ATTRIBUTE) instanceof SslSessionData tls
                             ? tls.peerCertificates()
                             : null,
                     ConnectionGuard.of(in));
         }
 
-        /** HTTP/2 has the host elsewhere, and may send each cookie apart (RFC 9113 sections 8.3.1 and 8.2.3). */
+        /**
+         * Returns a request header. HTTP/2 carries the host in a pseudo-header and may split cookies across fields (RFC
+         * 9113 sections 8.3.1 and 8.2.3).
+         */
         private @Nullable String header(String name) {
             if (HttpHeader.HOST.is(name)) {
                 return in.getHttpURI().getAuthority();
@@ -190,9 +197,9 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             if (!(in.getConnectionMetaData().getConnection() instanceof HTTP2Connection connection)) {
                 return RestResponse.StreamOutput.super.probe();
             }
-            long before = connection.getBytesIn();
+            long bytesBefore = connection.getBytesIn();
             connection.getSession().ping(new PingFrame(false), Callback.NOOP);
-            return () -> connection.getBytesIn() > before;
+            return () -> connection.getBytesIn() > bytesBefore;
         }
     }
 }

@@ -26,10 +26,10 @@ import org.eclipse.jetty.util.VirtualThreads;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
-/** The HTTP server of a standalone manager: TLS 1.3 only, HTTP/2 and HTTP/1.1 by ALPN. Serves from start to close. */
+/** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
 public final class RestServer implements AutoCloseable {
-    /** Starts this server for a manager, at the address and the port of its settings. */
-    public static final HttpFrontend FRONT = new HttpFrontend() {
+    /** The frontend that starts this server on the address and port in a manager's settings. */
+    public static final HttpFrontend FRONTEND = new HttpFrontend() {
         @Override
         public void check(ServerSettings settings) throws IOException {
             PortChecker.checkApiPort(settings);
@@ -38,12 +38,12 @@ public final class RestServer implements AutoCloseable {
         @Override
         public AutoCloseable serve(
                 RestService service,
-                ReloadableKeyManager keys,
-                X509ExtendedTrustManager trust,
+                ReloadableKeyManager keyManager,
+                X509ExtendedTrustManager trustManager,
                 ServerSettings settings) {
             return start(
                     service,
-                    TlsContexts.context(keys, trust),
+                    TlsContexts.context(keyManager, trustManager),
                     InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
                     ConnectionLimits.DEFAULT);
         }
@@ -53,7 +53,7 @@ public final class RestServer implements AutoCloseable {
     private static final int MIN_THREADS = 4;
     private static final int MAX_STREAMS = 128;
 
-    /** The most tasks that may wait for a thread. */
+    /** The maximum number of tasks waiting for a thread. */
     private static final int MAX_QUEUE = 4_096;
 
     private final Javalin javalin;
@@ -64,45 +64,49 @@ public final class RestServer implements AutoCloseable {
         this.service = service;
     }
 
-    /** @param address with port 0 for any that is free */
+    /**
+     * Starts a server.
+     *
+     * @param address the listen address; port 0 selects a free port
+     */
     public static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
         ConnectionGuard guard =
                 new ConnectionGuard(new JettyHandler("", service, limits, service::reject), limits, service);
-        service.registerUnauthenticatedGauge(guard::newcomers);
+        service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;
             config.startup.showOldJavalinVersionWarning = false;
             config.startup.startupWatcherEnabled = false;
-            config.jetty.threadPool = threads();
+            config.jetty.threadPool = createThreadPool();
             config.jetty.modifyHttpConfiguration(http -> {
                 http.setSendServerVersion(false);
                 http.setSendDateHeader(false);
                 http.setRequestHeaderSize(RestService.MAX_HEADER_BYTES);
             });
             config.jetty.modifyServer(server -> {
-                server.setErrorHandler(new ProblemErrors(service));
+                server.setErrorHandler(new ProblemErrorHandler(service));
                 server.setHandler(guard);
             });
             config.jetty.addConnector((server, http) -> {
                 ServerConnector connector = connector(server, http, tls, address);
                 connector.setIdleTimeout(limits.idle().toMillis());
                 connector.addBean(guard, false);
-                connector.addBean(new NetworkConnectionLimit(limits.connections(), connector));
+                connector.addBean(new NetworkConnectionLimit(limits.maxConnections(), connector));
                 return connector;
             });
         });
-        RestServer rest = new RestServer(javalin, service);
+        RestServer restServer = new RestServer(javalin, service);
         try {
             javalin.start();
         } catch (RuntimeException e) {
-            rest.close();
+            restServer.close();
             throw e;
         }
-        return rest;
+        return restServer;
     }
 
-    private static QueuedThreadPool threads() {
+    private static QueuedThreadPool createThreadPool() {
         QueuedThreadPool threads =
                 new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new BlockingArrayQueue<>(MAX_QUEUE));
         threads.setName("fabric-rest");
@@ -114,17 +118,17 @@ public final class RestServer implements AutoCloseable {
     }
 
     static ServerConnector connector(
-            Server server, HttpConfiguration given, SSLContext tls, InetSocketAddress address) {
+            Server server, HttpConfiguration baseConfig, SSLContext tls, InetSocketAddress address) {
         SslContextFactory.Server ssl = new SslContextFactory.Server();
         ssl.setSslContext(tls);
         ssl.setIncludeProtocols("TLSv1.3");
         ssl.setWantClientAuth(true);
-        HttpConfiguration http = new HttpConfiguration(given);
-        // Nodes are known by their identity, not by a host name, so there is no name to check.
+        HttpConfiguration http = new HttpConfiguration(baseConfig);
+        // Disable the SNI host check, because nodes are identified by node identity and not by host name.
         http.addCustomizer(new SecureRequestCustomizer(false));
         HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
         h2.setMaxConcurrentStreams(MAX_STREAMS);
-        // Watch streams live for ever; their pings and the stall limit take the place of an idle timeout.
+        // Watch streams are long-lived; their pings and the stall limit replace the idle timeout.
         h2.setStreamIdleTimeout(-1);
         ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
         alpn.setDefaultProtocol("http/1.1");
@@ -132,19 +136,19 @@ public final class RestServer implements AutoCloseable {
             new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
         };
         ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
-                ? new PacedConnector(server, threads, protocols)
+                ? new ThrottlingConnector(server, threads, protocols)
                 : new ServerConnector(server, protocols);
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());
         return connector;
     }
 
-    /** Returns the port that it listens at. */
+    /** Returns the listening port. */
     public int port() {
         return javalin.port();
     }
 
-    /** Ends the service first, so that its streams are dropped and the server need not wait for them. */
+    /** Stops the server. The service is closed first, so that shutdown does not wait for open streams. */
     @Override
     public void close() {
         service.close();

@@ -1,4 +1,4 @@
-/** Serves the handler of a manager with Javalin and its Jetty, and limits the connections of the standalone server. */
+/** Serves a manager's API with Javalin and Jetty, and enforces the standalone server's connection limits. */
 @NullMarked
 package io.wgfabric.javalin.http;
 

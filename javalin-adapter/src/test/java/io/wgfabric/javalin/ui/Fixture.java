@@ -50,7 +50,11 @@ final class Fixture implements AutoCloseable {
         this.root = root;
         nodes = new TestNodes(root, say);
         ServerEnvironment environment = new ServerEnvironment(
-                RestServer.FRONT, ReplicatedLogFactory::jgroups, new SpokenMesh(), InstantSource.system(), line -> {});
+                RestServer.FRONTEND,
+                ReplicatedLogFactory::jgroups,
+                new SpokenMesh(),
+                InstantSource.system(),
+                line -> {});
         managers.add(FabricServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;

@@ -41,14 +41,14 @@ class SlowClientsTest {
     /** The default limits with shorter timeouts. */
     private static final ConnectionLimits LIMITS = new ConnectionLimits(
             Duration.ofSeconds(8),
-            ConnectionLimits.DEFAULT.rest(),
+            ConnectionLimits.DEFAULT.unauthenticatedIdle(),
             Duration.ofSeconds(4),
             Duration.ofSeconds(3),
             Duration.ofSeconds(4),
             Duration.ofSeconds(8),
-            ConnectionLimits.DEFAULT.newcomers(),
-            ConnectionLimits.DEFAULT.known(),
-            ConnectionLimits.DEFAULT.knownOfOne(),
+            ConnectionLimits.DEFAULT.maxUnauthenticated(),
+            ConnectionLimits.DEFAULT.maxAuthenticated(),
+            ConnectionLimits.DEFAULT.maxPerPrincipal(),
             ConnectionLimits.DEFAULT.bodyKib());
 
     private static final byte[] NO_SETTINGS = {};
@@ -264,7 +264,7 @@ class SlowClientsTest {
                 maxUnauthenticated,
                 100,
                 MAX_PER_MEMBER,
-                ConnectionLimits.SHARE * bodies * kib);
+                ConnectionLimits.SOURCE_SHARE_DIVISOR * bodies * kib);
     }
 
     @Test

@@ -149,7 +149,7 @@ final class TestManager implements AutoCloseable {
                         context,
                         stallTimeout,
                         new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
-                        limits.known()),
+                        limits.maxAuthenticated()),
                 TlsContexts.context(keyPair.getPrivate(), certificate, ca, new PermissiveClientTrustManager(ca)),
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 limits);

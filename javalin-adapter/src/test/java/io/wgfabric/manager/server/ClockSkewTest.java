@@ -78,7 +78,11 @@ class ClockSkewTest {
         ServerEnvironment defaults = TestCluster.environment();
         // With this lifetime, a new certificate appears due for renewal to a clock that is two days ahead.
         return new ServerEnvironment(
-                        RestServer.FRONT, defaults.logFactory(), defaults.agentLauncher(), clock, defaults.progress())
+                        RestServer.FRONTEND,
+                        defaults.logFactory(),
+                        defaults.agentLauncher(),
+                        clock,
+                        defaults.progress())
                 .withCertificateLifetime(Duration.ofDays(3));
     }
 

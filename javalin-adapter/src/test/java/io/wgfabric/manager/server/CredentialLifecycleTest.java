@@ -148,7 +148,7 @@ class CredentialLifecycleTest {
                 .plus(Duration.ofHours(1));
         ServerEnvironment defaults = TestCluster.environment();
         ServerEnvironment futureEnvironment = new ServerEnvironment(
-                RestServer.FRONT, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
+                RestServer.FRONTEND, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();

@@ -43,7 +43,7 @@ final class ManagerAddressChangeTest {
     private final ConcurrentLinkedQueue<String> progressMessages = new ConcurrentLinkedQueue<>();
 
     private final ServerEnvironment environment = new ServerEnvironment(
-            RestServer.FRONT,
+            RestServer.FRONTEND,
             ReplicatedLogFactory::jgroups,
             TestCluster.environment().agentLauncher(),
             TestCluster.environment().clock(),

@@ -82,7 +82,7 @@ public final class TestCluster implements AutoCloseable {
 
     private static ServerEnvironment environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
-        return new ServerEnvironment(RestServer.FRONT, logFactory, new FailingAgentLauncher(), clock, line -> {})
+        return new ServerEnvironment(RestServer.FRONTEND, logFactory, new FailingAgentLauncher(), clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 

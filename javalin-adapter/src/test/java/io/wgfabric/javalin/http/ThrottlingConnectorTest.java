@@ -16,20 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class PacedConnectorTest {
-    /**
-     * The number of clients: more than Java lets wait by default, and more than are accepted one by one during the
-     * test.
-     */
+class ThrottlingConnectorTest {
+    /** The number of clients, which exceeds both Java's default backlog and what throttling accepts during the test. */
     private static final int CLIENTS = 200;
 
     private static final int THREADS = 8 * Runtime.getRuntime().availableProcessors();
 
     @Test
-    void whoComesWhileAllThreadsAreBusyWaitsOutsideAndIsLetInThen() throws Exception {
+    void queuesClientsWhileThreadsAreBusy() throws Exception {
         QueuedThreadPool threads = new QueuedThreadPool(2 * THREADS, THREADS);
         Server server = new Server(threads);
-        PacedConnector connector = new PacedConnector(server, threads, new HttpConnectionFactory());
+        ThrottlingConnector connector = new ThrottlingConnector(server, threads, new HttpConnectionFactory());
         connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());
         server.addConnector(connector);
         server.start();
@@ -41,16 +38,17 @@ class PacedConnectorTest {
             }
             await().until(() -> threads.getUtilizedThreads() >= THREADS);
             long start = System.nanoTime();
-            InetSocketAddress place = new InetSocketAddress(InetAddress.getLoopbackAddress(), connector.getLocalPort());
+            InetSocketAddress address =
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), connector.getLocalPort());
             for (int i = 0; i < CLIENTS; i++) {
                 Socket client = new Socket();
                 clients.add(client);
-                client.connect(place, 900); // less than the system's pause before it tries again for want of room
+                client.connect(address, 900); // shorter than the SYN retransmission timeout after a backlog overflow
             }
-            int inside = connector.getConnectedEndPoints().size();
-            long paced =
-                    connector.getAcceptors() * (2 + (System.nanoTime() - start) / PacedConnector.LONGEST.toNanos());
-            assertTrue(inside <= paced, inside + " are let in, not at most " + paced);
+            int accepted = connector.getConnectedEndPoints().size();
+            long maxAccepted = connector.getAcceptors()
+                    * (2 + (System.nanoTime() - start) / ThrottlingConnector.MAX_ACCEPT_DELAY.toNanos());
+            assertTrue(accepted <= maxAccepted, accepted + " are let in, not at most " + maxAccepted);
 
             busy.countDown();
 

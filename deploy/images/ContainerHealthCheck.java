@@ -9,15 +9,15 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Asks the manager of this container whether it is alive; exit status 0 if it says so. Nothing is sent but the question, on
- * the loopback interface, so the answer's certificate is not looked at.
+ * The container health check, which exits with status 0 if the local manager reports that it is alive. The request
+ * carries no secrets and stays on loopback, so the server certificate is not verified.
  */
-final class Healthy {
-    private static final int MILLIS = 3_000;
+final class ContainerHealthCheck {
+    private static final int TIMEOUT_MILLIS = 3_000;
 
-    private Healthy() {}
+    private ContainerHealthCheck() {}
 
-    private static final class Anybody extends X509ExtendedTrustManager {
+    private static final class TrustAllManager extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
 
@@ -44,14 +44,14 @@ final class Healthy {
 
     public static void main(String[] arguments) throws Exception {
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
-        tls.init(null, new TrustManager[] {new Anybody()}, new SecureRandom());
+        tls.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
         String port = System.getenv().getOrDefault("FABRIC_PORT", "7443");
-        HttpsURLConnection question =
+        HttpsURLConnection connection =
                 (HttpsURLConnection) new URL("https://127.0.0.1:" + port + "/healthz").openConnection();
-        question.setSSLSocketFactory(tls.getSocketFactory());
-        question.setHostnameVerifier((host, session) -> true);
-        question.setConnectTimeout(MILLIS);
-        question.setReadTimeout(MILLIS);
-        System.exit(question.getResponseCode() == 200 ? 0 : 1);
+        connection.setSSLSocketFactory(tls.getSocketFactory());
+        connection.setHostnameVerifier((host, session) -> true);
+        connection.setConnectTimeout(TIMEOUT_MILLIS);
+        connection.setReadTimeout(TIMEOUT_MILLIS);
+        System.exit(connection.getResponseCode() == 200 ? 0 : 1);
     }
 }

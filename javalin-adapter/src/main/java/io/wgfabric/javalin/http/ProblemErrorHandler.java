@@ -9,21 +9,21 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.Callback;
 
-/** Turns the errors that Jetty answers by itself into problems (RFC 9457), like all others. Thread-safe. */
-final class ProblemErrors extends ErrorHandler {
+/** Renders errors that Jetty generates as problem details (RFC 9457), like all other API errors. Thread-safe. */
+final class ProblemErrorHandler extends ErrorHandler {
     private final RestService service;
 
-    ProblemErrors(RestService service) {
+    ProblemErrorHandler(RestService service) {
         this.service = service;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
         Object cause = request.getAttribute(ERROR_EXCEPTION);
-        // A request that broke off is no failure of the server, whatever exception it caused.
-        boolean broken = cause instanceof IOException || cause instanceof TimeoutException;
-        Problem problem = Problem.ofHttp(broken && response.getStatus() >= 500 ? 400 : response.getStatus());
-        new JettyHandler.Call(request, response, callback).send(service.reject(problem));
+        // An aborted request is a client error, whichever exception it caused.
+        boolean aborted = cause instanceof IOException || cause instanceof TimeoutException;
+        Problem problem = Problem.ofHttp(aborted && response.getStatus() >= 500 ? 400 : response.getStatus());
+        new JettyHandler.JettyExchange(request, response, callback).send(service.reject(problem));
         return true;
     }
 }

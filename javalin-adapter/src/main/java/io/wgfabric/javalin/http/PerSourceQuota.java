@@ -1,0 +1,45 @@
+package io.wgfabric.javalin.http;
+
+import io.wgfabric.core.manager.SourceAddresses;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Tracks resource usage against a total limit and a limit per source address. Thread-safe. */
+final class PerSourceQuota {
+    private final int totalLimit;
+    private final int perSourceLimit;
+    private final Map<String, Integer> counts = new HashMap<>();
+    private int total;
+
+    PerSourceQuota(int totalLimit, int perSourceLimit) {
+        this.totalLimit = totalLimit;
+        this.perSourceLimit = perSourceLimit;
+    }
+
+    /**
+     * Reserves an amount for a source.
+     *
+     * @return false, with nothing reserved, if a limit would be exceeded
+     */
+    synchronized boolean tryAcquire(String address, int amount) {
+        String source = SourceAddresses.normalize(address);
+        int sourceUsage = counts.getOrDefault(source, 0);
+        if (amount > totalLimit - total || amount > perSourceLimit - sourceUsage) {
+            return false;
+        }
+        total += amount;
+        counts.put(source, sourceUsage + amount);
+        return true;
+    }
+
+    /** Releases a previously reserved amount. */
+    synchronized void release(String address, int amount) {
+        total -= amount;
+        counts.computeIfPresent(
+                SourceAddresses.normalize(address), (source, count) -> count == amount ? null : count - amount);
+    }
+
+    synchronized int totalUsage() {
+        return total;
+    }
+}

@@ -1,0 +1,51 @@
+package io.wgfabric.javalin.http;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/**
+ * A connector that accepts connections only as fast as the server can handle them. If a thousand clients connected at
+ * once, their handshakes would compete for CPU with each other and with the Raft threads until all of them timed out.
+ * Instead, most clients wait in the kernel's accept queue at no cost and are served in arrival order.
+ */
+final class ThrottlingConnector extends ServerConnector {
+    /**
+     * The accept backlog, subject to the kernel's own limit. With the Java default of 50, further clients would have to
+     * wait for a retransmission timeout.
+     */
+    private static final int ACCEPT_QUEUE_SIZE = 4_096;
+
+    /** The number of busy threads at which accepting pauses. */
+    private static final int BUSY_THREAD_THRESHOLD = 4 * Runtime.getRuntime().availableProcessors();
+
+    /**
+     * The maximum delay before accepting a client, because busy threads may be waiting on slow clients and not on CPU.
+     */
+    static final Duration MAX_ACCEPT_DELAY = Duration.ofMillis(10);
+
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final QueuedThreadPool threads;
+
+    ThrottlingConnector(Server server, QueuedThreadPool threads, ConnectionFactory... factories) {
+        super(server, factories);
+        this.threads = threads;
+        setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
+    }
+
+    @Override
+    public void accept(int acceptorID) throws IOException {
+        long start = System.nanoTime();
+        while (threads.getUtilizedThreads() >= BUSY_THREAD_THRESHOLD
+                && System.nanoTime() - start < MAX_ACCEPT_DELAY.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        super.accept(acceptorID);
+    }
+}
