@@ -21,32 +21,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks the web page for people who use no mouse or see it differently: by the rules of axe-core, and with the
- * keyboard alone.
- */
+/** Tests the web UI's accessibility with axe-core and with keyboard-only navigation. */
 @Timeout(300)
 @Tag("browser")
 class AccessibilityTest {
-    private static final double PATIENCE_MILLIS = 60_000;
-    private static final int MOST_TABS = 40;
+    private static final double TIMEOUT_MILLIS = 60_000;
+    private static final int MAX_TAB_PRESSES = 40;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static Fixture fabric;
+    private static WebUiCluster fabric;
 
     @BeforeAll
     static void start() throws Exception {
-        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
-        fabric = new Fixture(
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
+        fabric = new WebUiCluster(
                 root,
                 1,
                 (name, self, other, id) -> PairReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
         for (int number = 1; number <= 4; number++) {
-            fabric.nodes.join("p" + number, fabric.token(1));
+            fabric.nodes.join("p" + number, fabric.createToken(1));
         }
         fabric.submit(new io.wgfabric.api.Command.QuarantineNode(
                 fabric.managers.get(0).fabric().view().nodes().stream()
@@ -65,63 +62,64 @@ class AccessibilityTest {
         fabric.close();
     }
 
-    private static void look(Browser.Look look) {
-        try (Browser browser = new Browser()) {
-            List<String> found = new ArrayList<>();
-            Page page = Pages.open(browser, look, fabric.port());
-            found.addAll(Browser.findings(page));
-            Pages.signIn(page, fabric.admin());
-            for (String view : Pages.VIEWS) {
-                Pages.go(page, view);
+    private static void assertAccessible(HeadlessBrowser.DisplayProfile display) {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            List<String> violations = new ArrayList<>();
+            Page page = WebUiActions.open(browser, display, fabric.port());
+            violations.addAll(HeadlessBrowser.accessibilityViolations(page));
+            WebUiActions.signIn(page, fabric.adminFile());
+            for (String view : WebUiActions.VIEWS) {
+                WebUiActions.navigate(page, view);
                 assertThat(page.locator("main table").first()).isVisible();
-                Browser.findings(page).forEach(finding -> found.add(view + ": " + finding));
+                HeadlessBrowser.accessibilityViolations(page)
+                        .forEach(violation -> violations.add(view + ": " + violation));
             }
-            Pages.go(page, "Nodes");
-            Pages.row(page, "p1").getByRole(AriaRole.BUTTON).first().click();
-            Browser.findings(page).forEach(finding -> found.add("dialog: " + finding));
-            assertEquals(List.of(), found);
-            assertEquals(List.of(), browser.complaints());
+            WebUiActions.navigate(page, "Nodes");
+            WebUiActions.row(page, "p1").getByRole(AriaRole.BUTTON).first().click();
+            HeadlessBrowser.accessibilityViolations(page).forEach(violation -> violations.add("dialog: " + violation));
+            assertEquals(List.of(), violations);
+            assertEquals(List.of(), browser.consoleErrors());
         }
     }
 
     @Test
-    void nothingSeriousIsFoundByDay() {
-        look(Browser.Look.LIGHT);
+    void lightThemeHasNoSeriousViolations() {
+        assertAccessible(HeadlessBrowser.DisplayProfile.LIGHT);
     }
 
     @Test
-    void nothingSeriousIsFoundByNight() {
-        look(Browser.Look.DARK);
+    void darkThemeHasNoSeriousViolations() {
+        assertAccessible(HeadlessBrowser.DisplayProfile.DARK);
     }
 
     @Test
-    void nothingSeriousIsFoundOnAPhone() {
-        look(Browser.Look.PHONE);
+    void phoneLayoutHasNoSeriousViolations() {
+        assertAccessible(HeadlessBrowser.DisplayProfile.PHONE);
     }
 
-    /** Without this test a check that finds nothing would prove nothing. */
+    /** Proves that the checks can fail, so that a clean result is meaningful. */
     @Test
-    void whatIsPlantedIsFound() {
-        try (Browser browser = new Browser()) {
-            Page page = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
+    void detectsInjectedViolations() {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
             page.evaluate("() => document.querySelector('main').append(document.createElement('img'))");
-            List<String> found = Browser.findings(page);
-            assertEquals(1, found.size(), found.toString());
-            assertTrue(found.get(0).startsWith("image-alt (critical)"), found.toString());
+            List<String> violations = HeadlessBrowser.accessibilityViolations(page);
+            assertEquals(1, violations.size(), violations.toString());
+            assertTrue(violations.get(0).startsWith("image-alt (critical)"), violations.toString());
 
             page.evaluate("""
                     () => { const script = document.createElement("script"); script.textContent = "1"; document.body.append(script); }
                     """);
-            page.waitForCondition(() -> !browser.complaints().isEmpty());
+            page.waitForCondition(() -> !browser.consoleErrors().isEmpty());
             assertTrue(
-                    browser.complaints().get(0).contains("Content Security Policy"),
-                    browser.complaints().get(0));
+                    browser.consoleErrors().get(0).contains("Content Security Policy"),
+                    browser.consoleErrors().get(0));
         }
     }
 
-    /** Presses Tab until something has the focus. */
+    /** Presses Tab until the given element has focus. */
     private static void tabTo(Page page, String selector) {
-        for (int i = 0; i < MOST_TABS; i++) {
+        for (int i = 0; i < MAX_TAB_PRESSES; i++) {
             page.keyboard().press("Tab");
             if (page.locator(selector).and(page.locator(":focus")).count() == 1) {
                 return;
@@ -131,26 +129,26 @@ class AccessibilityTest {
     }
 
     @Test
-    void keyboardAloneSignsInCreatesATokenAndReadsThePairs() throws Exception {
-        try (Browser browser = new Browser()) {
-            Page page = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
+    void supportsKeyboardOnlyNavigation() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
             assertThat(page.getByLabel("or the credential in it")).isFocused();
             page.keyboard()
                     .insertText(Json.mapper()
-                            .readTree(Files.readString(fabric.admin()))
+                            .readTree(Files.readString(fabric.adminFile()))
                             .path("credential")
                             .asString(""));
             page.keyboard().press("Enter");
-            assertThat(Pages.heading(page, "Overview")).isVisible();
+            assertThat(WebUiActions.heading(page, "Overview")).isVisible();
 
             tabTo(page, "nav a[href='#tokens']");
             page.keyboard().press("Enter");
-            assertThat(Pages.heading(page, "Tokens")).isVisible();
+            assertThat(WebUiActions.heading(page, "Tokens")).isVisible();
             tabTo(page, "#tags");
             page.keyboard().type("by-keyboard");
             page.keyboard().press("Enter");
             assertThat(page.locator(".joinline")).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
-            assertThat(Pages.button(page, "Copy")).isFocused();
+            assertThat(WebUiActions.button(page, "Copy")).isFocused();
             page.keyboard().press("Tab");
             page.keyboard().press("Enter");
             assertThat(page.locator(".joinline")).hasCount(0);
@@ -166,7 +164,7 @@ class AccessibilityTest {
             page.keyboard().press("Escape");
             assertThat(page.locator("svg.mesh [aria-pressed=true]")).hasCount(0);
             assertTrue(page.locator("svg.mesh [role=button]").count() >= 4);
-            assertEquals(List.of(), browser.complaints());
+            assertEquals(List.of(), browser.consoleErrors());
         }
     }
 }

@@ -33,16 +33,16 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Has Debian's Prometheus scrape three real managers, with the shipped configuration and alerts: every query of the
- * Grafana dashboard has data, and every alert finds its metrics. Needs the package {@code prometheus}.
+ * Tests that every Grafana dashboard query and alert rule has data when Prometheus scrapes three real managers with the
+ * shipped configuration. Requires Debian's {@code prometheus} package.
  */
 @Timeout(360)
 @Tag("interop")
 class DashboardQueriesTest {
     private static final Path DEPLOY = Path.of("..", "deploy");
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** A metric that an alert selects, with its labels. */
+    /** Matches a metric selector, including its labels, in an alert rule. */
     private static final Pattern SELECTOR = Pattern.compile("\\b(?:up|(?:fabric|jvm)_[a-z_]+)\\b(?:\\{[^}]*})?");
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -53,9 +53,9 @@ class DashboardQueriesTest {
 
     private int port;
 
-    /** Writes the shipped configuration with other addresses, files and intervals. */
-    private Path configuration(Fixture fixture) throws IOException {
-        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.operator(AccessLevel.VIEWER)));
+    /** Writes the shipped Prometheus configuration, adapted to the test's addresses, files and intervals. */
+    private Path writeConfig(WebUiCluster fixture) throws IOException {
+        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.createOperator(AccessLevel.VIEWER)));
         Path credential = Files.writeString(
                 root.resolve("credential"), viewer.path("credential").asString());
         String targets = fixture.managers.stream()
@@ -70,7 +70,7 @@ class DashboardQueriesTest {
         return Files.writeString(root.resolve("prometheus.yaml"), adapted);
     }
 
-    private Process prometheus(Path configuration) throws IOException {
+    private Process startPrometheus(Path configuration) throws IOException {
         port = TestCluster.freePort();
         return new ProcessBuilder(
                         "prometheus",
@@ -84,27 +84,27 @@ class DashboardQueriesTest {
                 .start();
     }
 
-    private JsonNode ask(String path) throws IOException, InterruptedException {
+    private JsonNode queryApi(String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
                 .timeout(Duration.ofSeconds(10))
                 .build();
-        String answer = http.send(request, BodyHandlers.ofString()).body();
-        JsonNode json = Json.mapper().readTree(answer);
-        assertEquals("success", json.path("status").asString(""), path + ": " + answer);
+        String body = http.send(request, BodyHandlers.ofString()).body();
+        JsonNode json = Json.mapper().readTree(body);
+        assertEquals("success", json.path("status").asString(""), path + ": " + body);
         return json.path("data");
     }
 
-    /** Returns whether a panel would show anything: a series with a value that is a number. */
+    /** Returns whether the query yields at least one series with a numeric value. */
     private boolean hasData(String query) throws IOException, InterruptedException {
-        JsonNode found = ask("query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8));
-        return found.path("result")
+        JsonNode data = queryApi("query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8));
+        return data.path("result")
                 .valueStream()
                 .anyMatch(
                         series -> !series.path("value").path(1).asString("NaN").equals("NaN"));
     }
 
-    /** Returns the queries that Grafana sends, with the variables filled in. */
-    private static Set<String> shown() throws IOException {
+    /** Returns the dashboard's queries with their variables substituted. */
+    private static Set<String> dashboardQueries() throws IOException {
         Set<String> queries = new TreeSet<>();
         JsonNode dashboard = Json.mapper().readTree(Files.readAllBytes(DEPLOY.resolve("grafana/fabric.json")));
         for (JsonNode panel : dashboard.path("panels")) {
@@ -119,16 +119,16 @@ class DashboardQueriesTest {
         return queries;
     }
 
-    private static Set<String> selected() throws IOException {
+    private static Set<String> alertSelectors() throws IOException {
         return SELECTOR.matcher(Files.readString(DEPLOY.resolve("prometheus/alerts.yaml"))
                         .replaceAll("(?m)^ *(?:#|summary:|runbook:).*$", ""))
                 .results()
-                .map(found -> found.group())
+                .map(match -> match.group())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Causes two events that are rare in normal use: a join, and a refused join. */
-    private static void provoke(Fixture fixture, String token, int round) throws IOException {
+    /** Triggers two otherwise rare events: a successful join and a rejected join. */
+    private static void triggerJoinEvents(WebUiCluster fixture, String token, int round) throws IOException {
         fixture.nodes.join("web-" + round, token);
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");
@@ -138,7 +138,7 @@ class DashboardQueriesTest {
     }
 
     private String stateOf(String alert) throws IOException, InterruptedException {
-        return ask("rules")
+        return queryApi("rules")
                 .path("groups")
                 .path(0)
                 .path("rules")
@@ -150,30 +150,30 @@ class DashboardQueriesTest {
                 .asString("");
     }
 
-    /** Waits until each query has had data, while nodes join and one listens, as agents do. */
-    private void requireData(Fixture fixture, Set<String> queries) throws IOException, InterruptedException {
-        String token = fixture.token(1000);
+    /** Waits until every query has returned data, while nodes join and one keeps a watch stream open like an agent. */
+    private void awaitData(WebUiCluster fixture, Set<String> queries) throws IOException, InterruptedException {
+        String token = fixture.createToken(1000);
         fixture.nodes.join("listener", token);
-        NodeStore listener = new NodeStore(root.resolve("managers/nodes/listener"));
-        try (InputStream changes = NodeClientFactory.of(listener).openStream("/v1/watch")) {
-            assertTrue(changes.read() >= 0);
-            Set<String> without = new TreeSet<>(queries);
+        NodeStore watcher = new NodeStore(root.resolve("managers/nodes/listener"));
+        try (InputStream watchStream = NodeClientFactory.of(watcher).openStream("/v1/watch")) {
+            assertTrue(watchStream.read() >= 0);
+            Set<String> pending = new TreeSet<>(queries);
             int round = 0;
-            long end = System.nanoTime() + PATIENCE.toNanos();
-            while (!without.isEmpty() && System.nanoTime() < end) {
-                provoke(fixture, token, round++);
-                for (String query : List.copyOf(without)) {
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            while (!pending.isEmpty() && System.nanoTime() < deadline) {
+                triggerJoinEvents(fixture, token, round++);
+                for (String query : List.copyOf(pending)) {
                     if (hasData(query)) {
-                        without.remove(query);
+                        pending.remove(query);
                     }
                 }
             }
-            assertEquals(Set.of(), without, "no data after " + round + " joins");
+            assertEquals(Set.of(), pending, "no data after " + round + " joins");
         }
     }
 
-    private void requireAlertsInOrder(Fixture fixture) throws IOException, InterruptedException {
-        List<String> ill = ask("rules")
+    private void assertAlertsWork(WebUiCluster fixture) throws IOException, InterruptedException {
+        List<String> unhealthy = queryApi("rules")
                 .path("groups")
                 .path(0)
                 .path("rules")
@@ -181,27 +181,27 @@ class DashboardQueriesTest {
                 .filter(rule -> !rule.path("health").asString("").equals("ok"))
                 .map(JsonNode::toString)
                 .toList();
-        assertEquals(List.of(), ill);
-        // A manager on a busy machine may have missed a scrape.
-        await().atMost(PATIENCE).until(() -> stateOf("FabricManagerDown").equals("inactive"));
+        assertEquals(List.of(), unhealthy);
+        // On a busy host, a manager may have missed a scrape.
+        await().atMost(TIMEOUT).until(() -> stateOf("FabricManagerDown").equals("inactive"));
         fixture.managers.get(2).close();
         await("the loss of a manager is noticed")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> stateOf("FabricManagerDown").equals("pending"));
     }
 
     @Test
-    void everyPanelHasDataAndEveryAlertFindsWhatItLooksAt() throws Exception {
-        try (Fixture fixture = new Fixture(root.resolve("managers"), 3)) {
-            Process prometheus = prometheus(configuration(fixture));
+    void everyPanelAndAlertHasData() throws Exception {
+        try (WebUiCluster fixture = new WebUiCluster(root.resolve("managers"), 3)) {
+            Process prometheus = startPrometheus(writeConfig(fixture));
             try {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .ignoreExceptions()
                         .until(() -> hasData("sum(up{job=\"fabric\"}) == " + fixture.managers.size()));
-                Set<String> queries = new TreeSet<>(shown());
-                queries.addAll(selected());
-                requireData(fixture, queries);
-                requireAlertsInOrder(fixture);
+                Set<String> queries = new TreeSet<>(dashboardQueries());
+                queries.addAll(alertSelectors());
+                awaitData(fixture, queries);
+                assertAlertsWork(fixture);
             } finally {
                 prometheus.destroy();
                 prometheus.onExit().join();

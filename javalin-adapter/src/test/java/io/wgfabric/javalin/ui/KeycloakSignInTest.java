@@ -31,38 +31,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Signs people in at a real Keycloak, in a real browser and in a terminal. Needs {@code -Pkeycloak}. */
+/** Tests OIDC sign-in against a real Keycloak, from a browser and from the CLI. Requires {@code -Pkeycloak}. */
 @Timeout(600)
 @Tag("keycloak")
 class KeycloakSignInTest {
-    private static final Duration RECHECK = Duration.ofSeconds(10);
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
 
-    /** The time by which the page learns of a refusal later: it asks every three seconds, on a machine that is busy. */
-    private static final Duration NOTICE = Duration.ofSeconds(6);
+    /** Extra time for the web UI to notice a rejection. It polls every three seconds, and the host may be busy. */
+    private static final Duration UI_POLL_MARGIN = Duration.ofSeconds(6);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static Fixture fabric;
+    private static WebUiCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
-    private static Keycloak keycloak;
+    private static KeycloakServer keycloak;
 
     @BeforeAll
     static void start() throws IOException {
         PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
         System.setProperty("fabric.home", root.resolve("contexts").toString());
-        fabric = new Fixture(root, 2);
-        keycloak = new Keycloak(root, fabric.port());
+        fabric = new WebUiCluster(root, 2);
+        keycloak = new KeycloakServer(root, fabric.port());
         Path file = Files.writeString(
                 root.resolve("fabric.yaml"),
                 "signIn: {issuer: '%s', client: %s, roles: {network: admin, developers: viewer}, recheckSeconds: %d}"
-                        .formatted(keycloak.issuer("staff"), Keycloak.CLIENT, RECHECK.toSeconds()));
+                        .formatted(keycloak.issuer("staff"), KeycloakServer.CLIENT, RECHECK_INTERVAL.toSeconds()));
         assertEquals(
                 "+ sign-in\n1 change made.\n",
-                run("apply", file.toString(), "--context", fabric.admin().toString()));
+                run("apply", file.toString(), "--context", fabric.adminFile().toString()));
     }
 
     @AfterAll
@@ -75,10 +75,10 @@ class KeycloakSignInTest {
         return run(new StringWriter(), arguments);
     }
 
-    private static String run(StringWriter said, String... arguments) {
-        PrintWriter out = new PrintWriter(said, true);
+    private static String run(StringWriter output, String... arguments) {
+        PrintWriter out = new PrintWriter(output, true);
         FabricCommand.commandLine().setOut(out).setErr(out).execute(arguments);
-        return said.toString();
+        return output.toString();
     }
 
     private static void enterPassword(Page page, String user) {
@@ -87,97 +87,102 @@ class KeycloakSignInTest {
         page.locator("#kc-login").click();
     }
 
-    private static Page signIn(Browser browser, String user) {
-        Page page = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
-        Pages.button(page, "Sign in with 127.0.0.1").click();
+    private static Page signIn(HeadlessBrowser browser, String user) {
+        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        WebUiActions.button(page, "Sign in with 127.0.0.1").click();
         enterPassword(page, user);
         return page;
     }
 
-    /** Types the line of the sign-in page, and confirms it in a browser. */
-    private static String signInTerminal(Browser browser, String user) {
-        Page page = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
-        String[] line = page.locator(".joinline")
+    /** Runs the login command shown on the sign-in page and approves it in a browser. */
+    private static String signInTerminal(HeadlessBrowser browser, String user) {
+        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        String[] loginArguments = page.locator(".joinline")
                 .textContent()
                 .replaceFirst("^fabric ", "")
                 .split(" ", -1);
-        StringWriter said = new StringWriter();
+        StringWriter output = new StringWriter();
         CompletableFuture<String> login =
-                CompletableFuture.supplyAsync(() -> run(said, line), task -> new Thread(task).start());
-        await().until(() -> said.toString().endsWith("\n"));
-        assertTrue(said.toString().startsWith("Open "), said.toString());
-        page.navigate(said.toString().split(" ", -1)[1]);
+                CompletableFuture.supplyAsync(() -> run(output, loginArguments), task -> new Thread(task).start());
+        await().until(() -> output.toString().endsWith("\n"));
+        assertTrue(output.toString().startsWith("Open "), output.toString());
+        page.navigate(output.toString().split(" ", -1)[1]);
         enterPassword(page, user);
         page.locator("button[name=accept], input[name=accept]").click();
         return login.join();
     }
 
     @Test
-    void groupsGiveRoles_andAClosedAccountEndsItsSessions() throws Exception {
-        try (Browser browser = new Browser()) {
+    void groupsMapToRolesAndDisablingUserEndsSessions() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             assertThat(signIn(browser, "carol").locator("form [role=alert]"))
                     .containsText("carol is in no group that has a role");
             Page page = signIn(browser, "alice");
             assertThat(page.locator("#who")).containsText("alice (admin)");
-            String said = signInTerminal(browser, "alice");
-            System.out.print(said);
-            assertTrue(said.endsWith("Signed in as alice, with access admin.\n"), said);
+            String output = signInTerminal(browser, "alice");
+            System.out.print(output);
+            assertTrue(output.endsWith("Signed in as alice, with access admin.\n"), output);
 
-            // Both outlive their first tokens.
-            await().during(RECHECK.plus(NOTICE))
+            // Both sessions outlive their initial tokens.
+            await().during(RECHECK_INTERVAL.plus(UI_POLL_MARGIN))
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> run("status").startsWith("Cluster"));
-            Pages.button(page, "Add a machine").click();
-            Pages.button(page, "Get the line").click();
-            Pages.button(page, "Done").click();
-            Pages.go(page, "Audit");
-            assertThat(Pages.row(page, "admin:alice")).containsText("create-token");
+            WebUiActions.button(page, "Add a machine").click();
+            WebUiActions.button(page, "Get the line").click();
+            WebUiActions.button(page, "Done").click();
+            WebUiActions.navigate(page, "Audit");
+            assertThat(WebUiActions.row(page, "admin:alice")).containsText("create-token");
 
-            keycloak.disable("alice");
-            long closed = System.nanoTime();
+            keycloak.disableUser("alice");
+            long disabledAt = System.nanoTime();
             await().until(() -> run("status").contains("sign in again: fabric operator login"));
-            Duration terminal = Duration.ofNanos(System.nanoTime() - closed);
-            assertThat(Pages.heading(page, "Sign in")).isVisible();
-            Duration both = Duration.ofNanos(System.nanoTime() - closed);
-            System.out.println("after the account was closed: the terminal in " + terminal + ", the page in " + both
+            Duration cliDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
+            assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
+            Duration uiDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
+            System.out.println("after the account was closed: the terminal in " + cliDelay + ", the page in " + uiDelay
                     + "; " + run("status"));
-            assertTrue(both.compareTo(RECHECK.plus(NOTICE)) <= 0, both.toString());
+            assertTrue(uiDelay.compareTo(RECHECK_INTERVAL.plus(UI_POLL_MARGIN)) <= 0, uiDelay.toString());
         }
     }
 
-    /** Asks the manager at which nothing was set, with an ID token as the credential. */
-    private static String ask(String idToken, String method, String path) throws IOException {
-        OperatorFile admin = OperatorFile.read(fabric.admin());
+    /**
+     * Calls the manager that did not receive the sign-in configuration directly, using an ID token as the credential.
+     */
+    private static String callSecondManager(String idToken, String method, String path) throws IOException {
+        OperatorFile admin = OperatorFile.read(fabric.adminFile());
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
         return ManagerClients.forOperator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
                 .call(method, path, null, String.class);
     }
 
-    private static void assertRefused(String why, String idToken) {
-        ControlException refusal = assertThrows(ControlException.class, () -> ask(idToken, "GET", "/v1/nodes"));
-        assertEquals(401, refusal.status());
-        assertTrue(String.valueOf(refusal.getMessage()).contains(why), refusal.getMessage());
+    private static void assertRejected(String expectedMessage, String idToken) {
+        ControlException rejection =
+                assertThrows(ControlException.class, () -> callSecondManager(idToken, "GET", "/v1/nodes"));
+        assertEquals(401, rejection.status());
+        assertTrue(String.valueOf(rejection.getMessage()).contains(expectedMessage), rejection.getMessage());
     }
 
     @Test
-    void forgedForeignAndExpiredTokensAreRefused() throws Exception {
-        String genuine = keycloak.idToken("staff", Keycloak.CLIENT, "bob");
-        assertTrue(ask(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
+    void rejectsForgedForeignAndExpiredTokens() throws Exception {
+        String genuine = keycloak.idToken("staff", KeycloakServer.CLIENT, "bob");
+        assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
         assertEquals(
                 403,
-                assertThrows(ControlException.class, () -> ask(genuine, "DELETE", "/v1/identity-provider"))
+                assertThrows(
+                                ControlException.class,
+                                () -> callSecondManager(genuine, "DELETE", "/v1/identity-provider"))
                         .status());
 
         SignedJWT parsed = SignedJWT.parse(genuine);
         SignedJWT forged = new SignedJWT(parsed.getHeader(), parsed.getJWTClaimsSet());
         forged.sign(new RSASSASigner(new RSAKeyGenerator(2048).generate()));
-        assertRefused("has not signed", forged.serialize());
-        assertRefused("has not signed", keycloak.idToken("others", Keycloak.CLIENT, "bob"));
-        assertRefused("made for something else", keycloak.idToken("staff", Keycloak.OTHER_CLIENT, "bob"));
+        assertRejected("has not signed", forged.serialize());
+        assertRejected("has not signed", keycloak.idToken("others", KeycloakServer.CLIENT, "bob"));
+        assertRejected("made for something else", keycloak.idToken("staff", KeycloakServer.OTHER_CLIENT, "bob"));
 
-        Instant end = parsed.getJWTClaimsSet().getIssueTime().toInstant().plus(RECHECK);
-        await().until(() -> Instant.now().isAfter(end));
-        assertRefused("has expired", genuine);
+        Instant expiry = parsed.getJWTClaimsSet().getIssueTime().toInstant().plus(RECHECK_INTERVAL);
+        await().until(() -> Instant.now().isAfter(expiry));
+        assertRejected("has expired", genuine);
     }
 }

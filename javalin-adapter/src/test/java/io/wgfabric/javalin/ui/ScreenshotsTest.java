@@ -33,40 +33,38 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Takes the pictures of {@code docs/WEB.md} and checks that they are small; {@code -Dui.screenshots=FOLDER} says where
- * to put them. Managers and nodes are real but for their interfaces, see {@link Fixture}.
+ * Captures the screenshots for {@code docs/WEB.md} and checks their file size. {@code -Dui.screenshots=DIR} sets the
+ * output directory. See {@link WebUiCluster} for the cluster that they show.
  */
 @Timeout(600)
 @Tag("browser")
 class ScreenshotsTest {
-    private static final Path FOLDER = Path.of(System.getProperty("ui.screenshots", "target/screenshots"));
-    private static final long MOST_BYTES = 150 * 1024;
-    private static final double PATIENCE_MILLIS = 90_000;
-    private static final int COLOURS = 256;
+    private static final Path OUTPUT_DIR = Path.of(System.getProperty("ui.screenshots", "target/screenshots"));
+    private static final long MAX_BYTES = 150 * 1024;
+    private static final double TIMEOUT_MILLIS = 90_000;
+    private static final int PALETTE_SIZE = 256;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
     @BeforeAll
-    static void prepare() throws IOException {
-        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
-        Files.createDirectories(FOLDER);
+    static void setUp() throws IOException {
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
+        Files.createDirectories(OUTPUT_DIR);
     }
 
-    private static void take(Page page, String name) throws IOException {
+    private static void capture(Page page, String name) throws IOException {
         assertThat(page.locator("main[aria-busy]")).hasCount(0);
         assertThat(page.locator("#messages")).isEmpty();
-        Path picture = FOLDER.resolve(name + ".png");
-        write(ImageIO.read(new ByteArrayInputStream(page.screenshot())), picture);
-        long bytes = Files.size(picture);
-        assertTrue(bytes <= MOST_BYTES, () -> picture + " has " + bytes + " bytes");
+        Path file = OUTPUT_DIR.resolve(name + ".png");
+        writePng(ImageIO.read(new ByteArrayInputStream(page.screenshot())), file);
+        long bytes = Files.size(file);
+        assertTrue(bytes <= MAX_BYTES, () -> file + " has " + bytes + " bytes");
     }
 
-    /**
-     * Writes the image with its most frequent colours and the best compression; the browser compresses fast, not well.
-     */
-    private static void write(BufferedImage image, Path picture) throws IOException {
+    /** Writes an indexed-color PNG with maximum compression, because the browser's encoder favors speed. */
+    private static void writePng(BufferedImage image, Path file) throws IOException {
         BufferedImage indexed =
                 new BufferedImage(image.getWidth(), image.getHeight(), BufferedImage.TYPE_BYTE_INDEXED, palette(image));
         for (int y = 0; y < image.getHeight(); y++) {
@@ -75,69 +73,67 @@ class ScreenshotsTest {
             }
         }
         ImageWriter writer = ImageIO.getImageWritersByFormatName("png").next();
-        ImageWriteParam packing = writer.getDefaultWriteParam();
-        packing.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
-        packing.setCompressionQuality(0);
-        try (ImageOutputStream out = ImageIO.createImageOutputStream(Files.newOutputStream(picture))) {
+        ImageWriteParam parameters = writer.getDefaultWriteParam();
+        parameters.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
+        parameters.setCompressionQuality(0);
+        try (ImageOutputStream out = ImageIO.createImageOutputStream(Files.newOutputStream(file))) {
             writer.setOutput(out);
-            writer.write(null, new IIOImage(indexed, null, null), packing);
+            writer.write(null, new IIOImage(indexed, null, null), parameters);
         } finally {
             writer.dispose();
         }
     }
 
     /**
-     * Returns the most frequent colours. The others are at the edges of letters, and are replaced by the nearest of
-     * these.
+     * Returns a palette of the most frequent colors. The others come from antialiasing and map to the nearest entry.
      */
     private static IndexColorModel palette(BufferedImage image) {
         Map<Integer, Integer> counts = new TreeMap<>();
         for (int rgb : image.getRGB(0, 0, image.getWidth(), image.getHeight(), null, 0, image.getWidth())) {
             counts.merge(rgb & 0xffffff, 1, Integer::sum);
         }
-        int[] colours = counts.entrySet().stream()
+        int[] colors = counts.entrySet().stream()
                 .sorted(Map.Entry.<Integer, Integer>comparingByValue().reversed())
-                .limit(COLOURS)
+                .limit(PALETTE_SIZE)
                 .mapToInt(Map.Entry::getKey)
                 .toArray();
-        return new IndexColorModel(8, colours.length, colours, 0, false, -1, DataBuffer.TYPE_BYTE);
+        return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
     }
 
     /**
-     * Describes a pair in a mesh with two offices behind NATs: the nodes of one reach those of the other through a
-     * manager.
+     * Reports a pair in a mesh of two offices behind NATs, where most traffic between offices is relayed by a manager.
      */
-    private static PairReport say(String name, String other, NodeId otherId, NodeId relay) {
-        boolean manager = name.startsWith("m") || other.startsWith("m");
-        boolean apart = name.startsWith("berlin") != other.startsWith("berlin");
-        long mixed = mixed(name.compareTo(other) < 0 ? name + other : other + name);
-        if (!manager && apart && Math.floorMod(mixed, 5) != 0) {
+    private static PairReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
+        boolean involvesManager = name.startsWith("m") || other.startsWith("m");
+        boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
+        long hash = hash(name.compareTo(other) < 0 ? name + other : other + name);
+        if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
             return PairReport.relayed(otherId, relay);
         }
-        return PairReport.direct(otherId, Math.floorMod(mixed >>> 8, 125L));
+        return PairReport.direct(otherId, Math.floorMod(hash >>> 8, 125L));
     }
 
-    /** Returns a hash of a text. */
-    private static long mixed(String text) {
-        long mixed = text.hashCode() * 0x9E3779B97F4A7C15L;
-        return ((mixed ^ (mixed >>> 29)) * 0xBF58476D1CE4E5B9L) >>> 4;
+    private static long hash(String text) {
+        long hash = text.hashCode() * 0x9E3779B97F4A7C15L;
+        return ((hash ^ (hash >>> 29)) * 0xBF58476D1CE4E5B9L) >>> 4;
     }
 
-    private static NodeId relay(Fixture fabric) {
+    private static NodeId relay(WebUiCluster fabric) {
         return fabric.managers.get(0).self().id();
     }
 
-    private Fixture fabric(String name, int managers) throws IOException {
-        Fixture[] made = new Fixture[1];
-        made[0] = new Fixture(
+    private WebUiCluster startCluster(String name, int managers) throws IOException {
+        WebUiCluster[] holder = new WebUiCluster[1];
+        holder[0] = new WebUiCluster(
                 Files.createDirectory(root.resolve(name)),
                 managers,
-                (self, selfId, other, otherId) ->
-                        made[0] == null ? PairReport.direct(otherId, 1L) : say(self, other, otherId, relay(made[0])));
-        return made[0];
+                (self, selfId, other, otherId) -> holder[0] == null
+                        ? PairReport.direct(otherId, 1L)
+                        : pairReport(self, other, otherId, relay(holder[0])));
+        return holder[0];
     }
 
-    private static NodeId named(Fixture fabric, String name) {
+    private static NodeId nodeId(WebUiCluster fabric, String name) {
         return fabric.managers
                 .get(0)
                 .fabric()
@@ -148,85 +144,89 @@ class ScreenshotsTest {
     }
 
     @Test
-    void fewNodes() throws Exception {
-        try (Browser browser = new Browser();
-                Fixture fabric = fabric("few", 3)) {
-            Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.admin());
+    void capturesSmallCluster() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser();
+                WebUiCluster fabric = startCluster("few", 3)) {
+            Page page = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
             assertThat(page.locator("main")).containsText("All managers and nodes are well");
-            take(page, "empty");
+            capture(page, "empty");
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
-                fabric.nodes.join(name, fabric.token(1));
+                fabric.nodes.join(name, fabric.createToken(1));
             }
             assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            take(page, "overview-6");
-            Pages.go(page, "Mesh");
+            capture(page, "overview-6");
+            WebUiActions.navigate(page, "Mesh");
             page.getByLabel("Pairs of").selectOption("paris-1");
-            take(page, "mesh-6-chosen");
-            Page dark = Pages.signIn(browser, Browser.Look.DARK, fabric.port(), fabric.admin());
+            capture(page, "mesh-6-chosen");
+            Page dark = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.DARK, fabric.port(), fabric.adminFile());
             assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            take(dark, "dark");
-            Page phone = Pages.signIn(browser, Browser.Look.PHONE, fabric.port(), fabric.admin());
+            capture(dark, "dark");
+            Page phone = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.PHONE, fabric.port(), fabric.adminFile());
             assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
-            take(phone, "phone-mesh");
-            Pages.go(phone, "Nodes");
+            capture(phone, "phone-mesh");
+            WebUiActions.navigate(phone, "Nodes");
             assertThat(phone.locator("tbody tr")).hasCount(6);
-            take(phone, "phone-nodes");
+            capture(phone, "phone-nodes");
 
             fabric.setPolicy("""
                     {'rules':[{'from':['node:berlin-1'],'to':['node:paris-1'],'ports':['tcp/5432']},
                       {'from':['role:manager'],'to':['*'],'ports':['tcp/22','tcp/443']}],
                      'tests':[{'from':'node:berlin-2','to':'node:paris-1','deny':['tcp/5432']}]}""");
-            Pages.go(page, "Access");
+            WebUiActions.navigate(page, "Access");
             page.getByLabel("From").fill("berlin-2");
             page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("paris-1");
             page.getByLabel("Port").fill("tcp/5432");
-            Pages.button(page, "May it?").click();
+            WebUiActions.button(page, "May it?").click();
             assertThat(page.locator("main [role=status]").first()).containsText("No: ");
-            take(page, "access");
+            capture(page, "access");
 
-            Pages.go(page, "Tokens");
+            WebUiActions.navigate(page, "Tokens");
             page.getByLabel("Tags, by commas").fill("office");
-            Pages.button(page, "Create token").click();
+            WebUiActions.button(page, "Create token").click();
             assertThat(page.locator(".joinline")).isVisible();
-            take(page, "token");
-            fabric.submit(new Command.QuarantineNode(named(fabric, "berlin-2"), "lost laptop", null));
-            Pages.go(page, "Nodes");
-            assertThat(Pages.row(page, "lost laptop")).containsText("quarantined");
-            take(page, "quarantined");
-            Pages.go(page, "Overview");
+            capture(page, "token");
+            fabric.submit(new Command.QuarantineNode(nodeId(fabric, "berlin-2"), "lost laptop", null));
+            WebUiActions.navigate(page, "Nodes");
+            assertThat(WebUiActions.row(page, "lost laptop")).containsText("quarantined");
+            capture(page, "quarantined");
+            WebUiActions.navigate(page, "Overview");
             fabric.managers.get(2).close();
-            assertThat(Pages.row(page, "m3").first()).containsText("unreachable");
+            assertThat(WebUiActions.row(page, "m3").first()).containsText("unreachable");
             assertThat(page.locator(".dot.offline")).hasCount(1);
-            take(page, "dead-manager");
-            Pages.go(phone, "Overview");
-            take(phone, "phone-trouble");
-            assertEquals(List.of(), browser.complaints());
+            capture(page, "dead-manager");
+            WebUiActions.navigate(phone, "Overview");
+            capture(phone, "phone-trouble");
+            assertEquals(List.of(), browser.consoleErrors());
         }
     }
 
-    /** Slow: one thread sends the heartbeats of 100 nodes. */
+    /** Slow, because one thread sends the heartbeats of 100 nodes. */
     @Test
     @Tag("screenshots")
-    void hundredNodes() throws Exception {
-        try (Browser browser = new Browser();
-                Fixture fabric = fabric("many", 3)) {
-            String token = fabric.token(97);
+    void capturesHundredNodeCluster() throws Exception {
+        try (HeadlessBrowser browser = new HeadlessBrowser();
+                WebUiCluster fabric = startCluster("many", 3)) {
+            String token = fabric.createToken(97);
             for (int number = 1; number <= 97; number++) {
                 fabric.nodes.join((number <= 60 ? "berlin-" : "paris-") + number, token);
             }
-            fabric.nodes.silence("berlin-7");
-            Page page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.admin());
+            fabric.nodes.stopHeartbeats("berlin-7");
+            Page page = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
             assertThat(page.locator("main")).containsText("berlin-7 went offline");
-            take(page, "overview-100");
-            Pages.go(page, "Mesh");
+            capture(page, "overview-100");
+            WebUiActions.navigate(page, "Mesh");
             page.waitForCondition(
                     () -> page.locator(".cell.unknown").count() == 0
                             && page.locator(".cell.relayed").count() == 1,
-                    new Page.WaitForConditionOptions().setTimeout(PATIENCE_MILLIS));
+                    new Page.WaitForConditionOptions().setTimeout(TIMEOUT_MILLIS));
             page.setViewportSize(1280, 1060);
-            take(page, "mesh-100");
+            capture(page, "mesh-100");
             assertThat(page.locator("main")).not().containsText("null");
-            assertEquals(List.of(), browser.complaints());
+            assertEquals(List.of(), browser.consoleErrors());
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Tests the web page in a real browser, at real managers. */
+/** Browser tests of the web UI against real managers. */
 @NullMarked
 package io.wgfabric.javalin.ui;
 

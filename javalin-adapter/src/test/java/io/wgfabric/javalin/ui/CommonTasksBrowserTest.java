@@ -31,15 +31,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Does the daily jobs of an operator at the page, each from the overview, and counts the clicks that the page gets. */
+/** Performs common operator tasks in the web UI, each starting from the overview, and counts the clicks. */
 @Timeout(300)
 @Tag("browser")
-class DailyJobsTest {
-    private static final String COUNT =
+class CommonTasksBrowserTest {
+    private static final String CLICK_COUNTER_SCRIPT =
             "() => { window.clicks = 0; addEventListener('click', (event) => window.clicks += event.isTrusted, true); }";
 
-    /** Finds the page and the tables that are wider than their room. */
-    private static final String TOO_WIDE = """
+    /** Lists the elements, among the page and its tables, that overflow horizontally. */
+    private static final String OVERFLOW_SCRIPT = """
             () => [document.documentElement, ...document.querySelectorAll(".scroll")]
               .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel ?? "the page").join()""";
 
@@ -48,22 +48,22 @@ class DailyJobsTest {
     private Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private Fixture fabric;
+    private WebUiCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
     private Page page;
 
     private final Map<String, Object> clicks = new LinkedHashMap<>();
 
-    private void job(String name, Executable steps) throws Throwable {
-        Pages.go(page, "Overview");
+    private void runTask(String name, Executable steps) throws Throwable {
+        WebUiActions.navigate(page, "Overview");
         page.evaluate("() => { window.clicks = 0; }");
         steps.execute();
         clicks.put(name, page.evaluate("() => window.clicks"));
     }
 
     private void confirm(String action) {
-        Pages.button(page.locator("#dialog"), action).click();
+        WebUiActions.button(page.locator("#dialog"), action).click();
     }
 
     private FabricView state() {
@@ -71,145 +71,146 @@ class DailyJobsTest {
     }
 
     @Test
-    void eachTakesAtMostThreeClicks_andEveryViewFitsEveryScreen() throws Throwable {
+    void tasksTakeAtMostThreeClicksAndViewsFitAllWidths() throws Throwable {
         PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
-        try (Browser browser = new Browser();
-                Fixture started = new Fixture(root, 1)) {
+        try (HeadlessBrowser browser = new HeadlessBrowser();
+                WebUiCluster started = new WebUiCluster(root, 1)) {
             fabric = started;
-            page = Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.admin());
-            page.evaluate(COUNT);
+            page = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+            page.evaluate(CLICK_COUNTER_SCRIPT);
 
-            machines();
-            network();
-            cluster();
+            runNodeTasks();
+            runNetworkTasks();
+            runClusterTasks();
 
             System.out.println("clicks: " + clicks);
             assertEquals(
                     List.of(),
                     clicks.values().stream().filter(count -> (int) count > 3).toList(),
                     clicks.toString());
-            assertEquals(List.of(), viewsThatDoNotFit());
-            assertEquals(List.of(), browser.complaints());
+            assertEquals(List.of(), overflowingViews());
+            assertEquals(List.of(), browser.consoleErrors());
         }
     }
 
-    private void machines() throws Throwable {
-        job("add a machine", () -> {
-            Pages.button(page, "Add a machine").click();
+    private void runNodeTasks() throws Throwable {
+        runTask("add a machine", () -> {
+            WebUiActions.button(page, "Add a machine").click();
             confirm("Get the line");
-            String line = page.locator(".joinline").innerText();
-            fabric.nodes.join("web-1", line.substring(line.lastIndexOf(' ') + 1));
+            String joinCommand = page.locator(".joinline").innerText();
+            fabric.nodes.join("web-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
             confirm("Done");
             assertThat(page.locator(".joinline")).hasCount(0);
         });
-        job("add a device", () -> {
-            Pages.button(page, "Add a device").click();
+        runTask("add a device", () -> {
+            WebUiActions.button(page, "Add a device").click();
             page.getByLabel("Name", new Page.GetByLabelOptions().setExact(true)).fill("phone-1");
-            Pages.button(page, "Add device").click();
+            WebUiActions.button(page, "Add device").click();
             assertThat(page.locator("img.qr")).isVisible();
         });
-        job("approve a node", () -> {
-            CreateTokenRequest wish =
+        runTask("approve a node", () -> {
+            CreateTokenRequest request =
                     CreateTokenRequest.builder().needsApproval().build();
             fabric.nodes.join(
                     "gw-1",
                     fabric.managers
                             .get(0)
                             .tokens()
-                            .issue(Actor.system("test"), new RequestId("waits"), wish)
+                            .issue(Actor.system("test"), new RequestId("waits"), request)
                             .toCompletableFuture()
                             .join()
                             .text());
-            Pages.button(page.locator(".trouble"), "Approve").click();
+            WebUiActions.button(page.locator(".trouble"), "Approve").click();
             confirm("Approve");
             assertThat(page.locator("main")).containsText("All managers and nodes are well");
         });
-        job("rename and tag", () -> {
-            Pages.go(page, "Nodes");
-            Pages.button(Pages.row(page, "web-1"), "Edit").click();
+        runTask("rename and tag", () -> {
+            WebUiActions.navigate(page, "Nodes");
+            WebUiActions.button(WebUiActions.row(page, "web-1"), "Edit").click();
             page.locator("#node-name").fill("a-web-server-with-a-rather-long-name-1");
             page.locator("#node-tags").fill("web, eu-central");
             confirm("Save");
-            assertThat(Pages.row(page, "a-web-server")).containsText("eu-central");
+            assertThat(WebUiActions.row(page, "a-web-server")).containsText("eu-central");
         });
-        job("quarantine a node", () -> {
-            Pages.go(page, "Nodes");
-            Pages.button(Pages.row(page, "phone-1"), "Quarantine").click();
+        runTask("quarantine a node", () -> {
+            WebUiActions.navigate(page, "Nodes");
+            WebUiActions.button(WebUiActions.row(page, "phone-1"), "Quarantine").click();
             page.getByLabel("Reason").fill("lost");
             confirm("Quarantine");
-            assertThat(Pages.row(page, "phone-1")).containsText("quarantined");
+            assertThat(WebUiActions.row(page, "phone-1")).containsText("quarantined");
         });
-        job("remove a node", () -> {
-            Pages.button(page.locator(".trouble"), "Remove").click();
+        runTask("remove a node", () -> {
+            WebUiActions.button(page.locator(".trouble"), "Remove").click();
             confirm("Remove");
             page.waitForCondition(() -> state().node(new NodeName("phone-1")).isEmpty());
         });
     }
 
-    private void network() throws Throwable {
-        job("approve a route", () -> {
+    private void runNetworkTasks() throws Throwable {
+        runTask("approve a route", () -> {
             NodeId router = state().node(new NodeName("gw-1")).orElseThrow().id();
             fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
-            Pages.go(page, "Routes");
-            Locator route = Pages.row(page, "192.168.7.0/24");
-            Pages.button(route, "Approve").click();
+            WebUiActions.navigate(page, "Routes");
+            Locator route = WebUiActions.row(page, "192.168.7.0/24");
+            WebUiActions.button(route, "Approve").click();
             confirm("Approve");
             assertThat(route).containsText("approved");
         });
-        job("add a name", () -> {
-            Pages.go(page, "Names");
+        runTask("add a name", () -> {
+            WebUiActions.navigate(page, "Names");
             page.locator("#name").fill("printer");
             page.locator("#target").fill("192.168.7.9");
-            Pages.button(page, "Add name").click();
-            assertThat(Pages.row(page, "printer")).containsText("192.168.7.9");
+            WebUiActions.button(page, "Add name").click();
+            assertThat(WebUiActions.row(page, "printer")).containsText("192.168.7.9");
         });
-        job("set the policy", () -> {
-            Pages.go(page, "Access");
+        runTask("set the policy", () -> {
+            WebUiActions.navigate(page, "Access");
             page.getByLabel("A policy in JSON").fill("{\"rules\":[{\"from\":[\"tag:web\"],\"to\":[\"*\"]}]}");
-            Pages.button(page, "Set").click();
+            WebUiActions.button(page, "Set").click();
             confirm("Set");
-            assertThat(Pages.row(page, "tag:web")).isVisible();
+            assertThat(WebUiActions.row(page, "tag:web")).isVisible();
         });
     }
 
-    private void cluster() throws Throwable {
-        job("change the topology", () -> {
-            Pages.go(page, "Settings");
-            Pages.button(page, "Change the mesh").click();
+    private void runClusterTasks() throws Throwable {
+        runTask("change the topology", () -> {
+            WebUiActions.navigate(page, "Settings");
+            WebUiActions.button(page, "Change the mesh").click();
             page.getByLabel("Topology").selectOption("hub");
             confirm("Save");
             page.waitForCondition(
                     () -> state().cluster().orElseThrow().meshSettings().topology() == Topology.HUB);
         });
-        job("add an operator", () -> {
-            Pages.go(page, "Operators");
+        runTask("add an operator", () -> {
+            WebUiActions.navigate(page, "Operators");
             page.locator("#name").fill("alice");
-            Download file = page.waitForDownload(Pages.button(page, "Add operator")::click);
+            Download file = page.waitForDownload(WebUiActions.button(page, "Add operator")::click);
             assertEquals(
                     "alice",
                     ManagerClients.forOperator(file.path())
                             .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class)
                             .name());
         });
-        job("back up", () -> {
-            Pages.go(page, "Settings");
-            Download file = page.waitForDownload(Pages.button(page, "Download a backup")::click);
+        runTask("back up", () -> {
+            WebUiActions.navigate(page, "Settings");
+            Download file = page.waitForDownload(WebUiActions.button(page, "Download a backup")::click);
             assertTrue(Files.size(file.path()) > 1_000);
         });
     }
 
-    private List<String> viewsThatDoNotFit() {
-        List<String> found = new ArrayList<>();
-        for (String view : Pages.VIEWS) {
-            Pages.go(page, view);
+    private List<String> overflowingViews() {
+        List<String> overflows = new ArrayList<>();
+        for (String view : WebUiActions.VIEWS) {
+            WebUiActions.navigate(page, view);
             for (int width : new int[] {2560, 1360, 1030, 768, 360}) {
                 page.setViewportSize(width, 900);
-                Object wide = page.evaluate(TOO_WIDE);
-                if (!wide.equals("")) {
-                    found.add(view + " at " + width + ": " + wide);
+                Object overflowing = page.evaluate(OVERFLOW_SCRIPT);
+                if (!overflowing.equals("")) {
+                    overflows.add(view + " at " + width + ": " + overflowing);
                 }
             }
         }
-        return found;
+        return overflows;
     }
 }

@@ -31,30 +31,26 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Real managers in this process, with their replicated log, REST and TLS, and nodes beside them. None has an interface:
- * a test decides what they, managers too, say of their pairs.
+ * An in-process cluster for browser tests, with real managers (Raft log, REST and TLS) and simulated nodes. No node has
+ * a WireGuard interface; the test decides what each one reports about its pairs.
  */
-final class Fixture implements AutoCloseable {
+final class WebUiCluster implements AutoCloseable {
     private static final List<Prefix> POOLS =
             List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd56:98c9:868b::/64"));
 
     private final Path root;
     final List<FabricServer> managers = new ArrayList<>();
-    final TestNodes nodes;
+    final SimulatedNodes nodes;
 
-    Fixture(Path root, int count) throws IOException {
+    WebUiCluster(Path root, int count) throws IOException {
         this(root, count, (name, self, other, id) -> PairReport.direct(id, 7L));
     }
 
-    Fixture(Path root, int count, TestNodes.Say say) throws IOException {
+    WebUiCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {
         this.root = root;
-        nodes = new TestNodes(root, say);
+        nodes = new SimulatedNodes(root, pairReporter);
         ServerEnvironment environment = new ServerEnvironment(
-                RestServer.FRONTEND,
-                ReplicatedLogFactory::jgroups,
-                new SpokenMesh(),
-                InstantSource.system(),
-                line -> {});
+                RestServer.FRONTEND, ReplicatedLogFactory::jgroups, new FakeMesh(), InstantSource.system(), line -> {});
         managers.add(FabricServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
         for (int number = 2; number <= count; number++) {
             String name = "m" + number;
@@ -63,33 +59,35 @@ final class Fixture implements AutoCloseable {
         }
     }
 
-    /** Returns the settings of a manager that takes part in the mesh. */
+    /** Returns the settings of a manager with its tunnel enabled. */
     private static ServerSettings settings(String name) {
-        ServerSettings free = TestCluster.settings(name);
+        ServerSettings base = TestCluster.settings(name);
         return new ServerSettings(
                 name,
-                free.advertise(),
-                free.advertisedPort(),
-                free.bind(),
-                free.port(),
-                free.replicationPort(),
-                free.wireguardPort(),
-                free.sparePort(),
+                base.advertise(),
+                base.advertisedPort(),
+                base.bind(),
+                base.port(),
+                base.replicationPort(),
+                base.wireguardPort(),
+                base.sparePort(),
                 0,
-                free.interfaceName(),
+                base.interfaceName(),
                 true);
     }
 
-    /** A mesh without interfaces: instead of an agent {@link TestNodes} speaks for the manager, as long as it runs. */
-    private final class SpokenMesh implements AgentLauncher {
+    /**
+     * A mesh without interfaces, in which {@link SimulatedNodes} sends the manager's heartbeats in place of an agent.
+     */
+    private final class FakeMesh implements AgentLauncher {
         @Override
         public void check(ServerSettings settings) {
-            // This mesh needs nothing from the machine.
+            // No host prerequisites.
         }
 
         @Override
         public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
-            nodes.speak(settings.name(), node);
+            nodes.startHeartbeats(settings.name(), node);
             return new RunningAgent() {
                 @Override
                 public Optional<Endpoint> observedEndpoint(NodeId other) {
@@ -98,7 +96,7 @@ final class Fixture implements AutoCloseable {
 
                 @Override
                 public void close() {
-                    nodes.silence(settings.name());
+                    nodes.stopHeartbeats(settings.name());
                 }
             };
         }
@@ -108,13 +106,13 @@ final class Fixture implements AutoCloseable {
         return managers.get(0).settings().port();
     }
 
-    /** Returns the file of the admin that the first manager made. */
-    Path admin() {
+    /** Returns the admin credential file that the first manager created. */
+    Path adminFile() {
         return root.resolve("m1").resolve("operator.json");
     }
 
-    /** Creates another operator and returns his file. */
-    Path operator(Operator.AccessLevel access) throws IOException {
+    /** Creates an operator and returns its credential file. */
+    Path createOperator(Operator.AccessLevel access) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         submit(new Command.CreateOperator(
                 new Operator(credential.id(), access.text() + "-1", access, credential.hash())));
@@ -132,12 +130,12 @@ final class Fixture implements AutoCloseable {
                 .orThrow();
     }
 
-    /** @param json the policy, with single quotes */
+    /** @param json the policy, with single quotes in place of double quotes */
     void setPolicy(String json) {
         submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
     }
 
-    String token(int uses) {
+    String createToken(int uses) {
         return TestCluster.issueToken(managers.get(0), Role.PEER, uses);
     }
 

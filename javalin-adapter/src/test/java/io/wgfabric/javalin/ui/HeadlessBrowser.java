@@ -25,37 +25,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens pages in the machine's own Chromium without a window, driven by Playwright with the machine's own node:
- * Playwright's own copies of the two have 200 MB each. It needs Debian's packages {@code chromium-headless-shell} and
- * {@code nodejs}. For one thread.
+ * A headless Chromium driven by Playwright. It uses the system's Chromium and Node.js (Debian's
+ * {@code chromium-headless-shell} and {@code nodejs}) instead of Playwright's large bundled copies. Not thread-safe.
  */
-final class Browser implements AutoCloseable {
+final class HeadlessBrowser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
     private static final Path NODE = Path.of("/usr/bin/node");
-    /** Each process of tests has its own copy: one that unpacks replaces files that another one's driver is loading. */
-    private static final Path DRIVER =
+    /** One copy per test process, because unpacking would replace files that another process's driver is loading. */
+    private static final Path DRIVER_DIR =
             Path.of("target", "playwright-" + ProcessHandle.current().pid());
 
-    private static final String IN_JAR = "/driver/package";
+    private static final String DRIVER_RESOURCE = "/driver/package";
     private static final int WIDTH = 1280;
     private static final int HEIGHT = 900;
 
-    /** The longest wait, for a machine that has other things to do. */
-    private static final double PATIENCE_MILLIS = 60_000;
+    /** Generous, to tolerate a heavily loaded host. */
+    private static final double TIMEOUT_MILLIS = 60_000;
 
-    /** All tests of a process share the program, which ends with the process. They share no cookie or cache. */
+    /** Shared by all tests in the process, and ends with it. Tests share no cookies or cache. */
     private static com.microsoft.playwright.@Nullable Browser chromium;
 
     private final List<BrowserContext> contexts = new ArrayList<>();
 
-    /** The browser's complaints: about what its policy refused, errors that no script caught, and missing files. */
-    private final List<String> complaints = new ArrayList<>();
+    /** Browser errors and warnings: CSP violations, uncaught exceptions and missing resources. */
+    private final List<String> consoleErrors = new ArrayList<>();
 
-    /** The size and colours of a page. */
-    record Look(int width, int height, boolean dark) {
-        static final Look LIGHT = new Look(WIDTH, HEIGHT, false);
-        static final Look DARK = new Look(WIDTH, HEIGHT, true);
-        static final Look PHONE = new Look(390, 844, false);
+    /** The viewport size and color scheme of a page. */
+    record DisplayProfile(int width, int height, boolean dark) {
+        static final DisplayProfile LIGHT = new DisplayProfile(WIDTH, HEIGHT, false);
+        static final DisplayProfile DARK = new DisplayProfile(WIDTH, HEIGHT, true);
+        static final DisplayProfile PHONE = new DisplayProfile(390, 844, false);
     }
 
     private static com.microsoft.playwright.Browser chromium() {
@@ -71,10 +70,10 @@ final class Browser implements AutoCloseable {
                 throw new AssertionError("this check needs the program " + program);
             }
         }
-        if (!Files.exists(DRIVER)) {
+        if (!Files.exists(DRIVER_DIR)) {
             unpackDriver();
         }
-        System.setProperty("playwright.cli.dir", DRIVER.toAbsolutePath().toString());
+        System.setProperty("playwright.cli.dir", DRIVER_DIR.toAbsolutePath().toString());
         Playwright playwright = Playwright.create(new Playwright.CreateOptions()
                 .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         return playwright
@@ -86,13 +85,17 @@ final class Browser implements AutoCloseable {
 
     private static void unpackDriver() {
         try {
-            URI found = Objects.requireNonNull(Playwright.class.getResource(IN_JAR + "/cli.js"), "Playwright's driver")
+            URI resource = Objects.requireNonNull(
+                            Playwright.class.getResource(DRIVER_RESOURCE + "/cli.js"), "Playwright's driver")
                     .toURI();
-            try (FileSystem jar = FileSystems.newFileSystem(found, Map.of());
-                    Stream<Path> files = Files.walk(jar.getPath(IN_JAR))) {
+            try (FileSystem jar = FileSystems.newFileSystem(resource, Map.of());
+                    Stream<Path> files = Files.walk(jar.getPath(DRIVER_RESOURCE))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    Path copy = DRIVER.resolve("package")
-                            .resolve(jar.getPath(IN_JAR).relativize(file).toString());
+                    Path copy = DRIVER_DIR
+                            .resolve("package")
+                            .resolve(jar.getPath(DRIVER_RESOURCE)
+                                    .relativize(file)
+                                    .toString());
                     Files.createDirectories(Objects.requireNonNull(copy.getParent()));
                     Files.copy(file, copy);
                 }
@@ -104,60 +107,60 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** Opens a page in a browser without any history. */
-    Page page(Look look) {
+    /** Opens a page in a fresh browser context. */
+    Page newPage(DisplayProfile display) {
         BrowserContext context = chromium()
                 .newContext(new com.microsoft.playwright.Browser.NewContextOptions()
-                        // The browser does not know the cluster's own authority.
+                        // The browser does not trust the cluster CA.
                         .setIgnoreHTTPSErrors(true)
                         .setPermissions(List.of("clipboard-read", "clipboard-write"))
-                        .setColorScheme(look.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
+                        .setColorScheme(display.dark() ? ColorScheme.DARK : ColorScheme.LIGHT)
                         .setReducedMotion(ReducedMotion.REDUCE)
-                        .setViewportSize(look.width(), look.height()));
-        context.setDefaultTimeout(PATIENCE_MILLIS);
+                        .setViewportSize(display.width(), display.height()));
+        context.setDefaultTimeout(TIMEOUT_MILLIS);
         contexts.add(context);
         Page page = context.newPage();
-        page.onConsoleMessage(this::heard);
-        page.onPageError(error -> complaints.add(error));
+        page.onConsoleMessage(this::recordConsoleMessage);
+        page.onPageError(error -> consoleErrors.add(error));
         return page;
     }
 
-    private void heard(ConsoleMessage message) {
+    private void recordConsoleMessage(ConsoleMessage message) {
         if (message.type().equals("error") || message.type().equals("warning")) {
-            complaints.add(message.text() + " at " + message.location());
+            consoleErrors.add(message.text() + " at " + message.location());
         }
     }
 
-    /** Forgets the complaints about requests that were meant to be refused. */
-    void forgetRefusals() {
-        complaints.removeIf(complaint -> complaint.contains("status of 401"));
+    /** Discards the console errors caused by expected 401 responses. */
+    void discardUnauthorizedErrors() {
+        consoleErrors.removeIf(entry -> entry.contains("status of 401"));
     }
 
-    List<String> complaints() {
-        return List.copyOf(complaints);
+    List<String> consoleErrors() {
+        return List.copyOf(consoleErrors);
     }
 
-    private static String axe() {
+    private static String axeScript() {
         try (InputStream script =
-                Objects.requireNonNull(Browser.class.getResourceAsStream("/axe.min.js"), "axe-core")) {
+                Objects.requireNonNull(HeadlessBrowser.class.getResourceAsStream("/axe.min.js"), "axe-core")) {
             return new String(script.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Returns the serious and critical faults that axe-core finds in a page, one line each. */
-    static List<String> findings(Page page) {
-        // The page's own policy lets no script in, but it does not bind the driver.
+    /** Returns the serious and critical violations that axe-core finds on a page, one line each. */
+    static List<String> accessibilityViolations(Page page) {
+        // The page's CSP blocks injected scripts, but does not apply to the driver.
         if (page.evaluate("() => typeof axe").equals("undefined")) {
-            page.evaluate("() => {\n" + axe() + "\n}");
+            page.evaluate("() => {\n" + axeScript() + "\n}");
         }
-        Object found = page.evaluate("""
+        Object violations = page.evaluate("""
                 async () => (await axe.run(document, { resultTypes: ["violations"] })).violations
                   .filter((each) => ["serious", "critical"].includes(each.impact))
                   .flatMap((each) => each.nodes.map((node) => `${each.id} (${each.impact}): ${node.html.slice(0, 200)}: ${node.failureSummary}`))
                 """);
-        return ((List<?>) found).stream().map(String::valueOf).toList();
+        return ((List<?>) violations).stream().map(String::valueOf).toList();
     }
 
     @Override

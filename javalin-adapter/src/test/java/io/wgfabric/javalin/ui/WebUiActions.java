@@ -7,8 +7,8 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import java.nio.file.Path;
 
-/** Does what people do at the page, by the texts that they see. */
-final class Pages {
+/** Helpers that operate the web UI as a user would, locating elements by their visible text. */
+final class WebUiActions {
     static final String[] VIEWS = {
         "Overview",
         "Nodes",
@@ -24,18 +24,18 @@ final class Pages {
         "Metrics"
     };
 
-    private Pages() {}
+    private WebUiActions() {}
 
-    static Page open(Browser browser, Browser.Look look, int port) {
-        Page page = browser.page(look);
+    static Page open(HeadlessBrowser browser, HeadlessBrowser.DisplayProfile display, int port) {
+        Page page = browser.newPage(display);
         page.navigate("https://127.0.0.1:" + port + "/ui/");
         assertThat(heading(page, "Sign in")).isVisible();
         return page;
     }
 
-    /** @param file an operator's file */
-    static Page signIn(Browser browser, Browser.Look look, int port, Path file) {
-        Page page = open(browser, look, port);
+    /** @param file an operator credential file */
+    static Page signIn(HeadlessBrowser browser, HeadlessBrowser.DisplayProfile display, int port, Path file) {
+        Page page = open(browser, display, port);
         signIn(page, file);
         return page;
     }
@@ -46,7 +46,7 @@ final class Pages {
         awaitLoaded(page, "Overview");
     }
 
-    static void go(Page page, String view) {
+    static void navigate(Page page, String view) {
         page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(view).setExact(true))
                 .click();
         awaitLoaded(page, view);
@@ -68,13 +68,13 @@ final class Pages {
                 AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
     }
 
-    static Locator button(Locator within, String name) {
-        return within.getByRole(
+    static Locator button(Locator container, String name) {
+        return container.getByRole(
                 AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(name).setExact(true));
     }
 
-    /** Returns the row of a table that contains a word. */
-    static Locator row(Page page, String word) {
-        return page.locator("tbody tr").filter(new Locator.FilterOptions().setHasText(word));
+    /** Returns the table row that contains the given text. */
+    static Locator row(Page page, String text) {
+        return page.locator("tbody tr").filter(new Locator.FilterOptions().setHasText(text));
     }
 }

@@ -38,28 +38,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Does in a real browser, at real managers, what an operator does at the web page. */
+/** Tests the web UI in a real browser against real managers. */
 @Timeout(300)
 @Tag("browser")
-class WebPageBrowserTest {
-    private static final double PATIENCE_MILLIS = 60_000;
+class WebUiBrowserTest {
+    private static final double TIMEOUT_MILLIS = 60_000;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static Fixture fabric;
+    private static WebUiCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
-    private Browser browser;
+    private HeadlessBrowser browser;
 
     @BeforeAll
     static void start() throws Exception {
-        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
-        fabric = new Fixture(root, 1);
-        fabric.nodes.join("web-1", fabric.token(1));
-        fabric.nodes.join("web-2", fabric.token(1));
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
+        fabric = new WebUiCluster(root, 1);
+        fabric.nodes.join("web-1", fabric.createToken(1));
+        fabric.nodes.join("web-2", fabric.createToken(1));
     }
 
     @AfterAll
@@ -68,91 +68,91 @@ class WebPageBrowserTest {
     }
 
     @BeforeEach
-    void open() {
-        browser = new Browser();
+    void openBrowser() {
+        browser = new HeadlessBrowser();
     }
 
     @AfterEach
-    void close() {
-        List<String> complaints = browser.complaints();
+    void closeBrowser() {
+        List<String> errors = browser.consoleErrors();
         browser.close();
-        assertEquals(List.of(), complaints, "the browser's console");
+        assertEquals(List.of(), errors, "the browser's console");
     }
 
-    private Page admin() {
-        return Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.admin());
+    private Page signInAsAdmin() {
+        return WebUiActions.signIn(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
     }
 
     @Test
-    void operatorSignsInWithHisFileStaysSoAfterAReloadAndSignsOut() {
-        Page page = admin();
+    void sessionSurvivesReloadUntilSignOut() {
+        Page page = signInAsAdmin();
         assertThat(page.locator("#who")).containsText("(admin)");
 
         page.reload();
-        assertThat(Pages.heading(page, "Overview")).isVisible();
-        Pages.button(page, "Sign out").click();
+        assertThat(WebUiActions.heading(page, "Overview")).isVisible();
+        WebUiActions.button(page, "Sign out").click();
 
-        assertThat(Pages.heading(page, "Sign in")).isVisible();
+        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
         assertThat(page.locator("#views")).isHidden();
         page.reload();
-        assertThat(Pages.heading(page, "Sign in")).isVisible();
+        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
         assertEquals(List.of(), page.context().cookies());
     }
 
     @Test
-    void fileThatIsNoOperatorsAndACredentialOfNobodyAreRefusedInOneLine() throws Exception {
-        Page page = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
-        for (String wrong : List.of("", "[]", "{\"credential\":7}", "no JSON")) {
-            page.getByLabel("operator.json").setInputFiles(Files.writeString(root.resolve("wrong.json"), wrong));
-            Pages.button(page, "Sign in").click();
+    void rejectsInvalidFileAndUnknownCredential() throws Exception {
+        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        for (String invalid : List.of("", "[]", "{\"credential\":7}", "no JSON")) {
+            page.getByLabel("operator.json").setInputFiles(Files.writeString(root.resolve("wrong.json"), invalid));
+            WebUiActions.button(page, "Sign in").click();
             assertThat(page.locator("form [role=alert]")).hasText("this is no operator's file");
         }
         page.getByLabel("or the credential in it").fill("wgfop.o-0000000000007." + "A".repeat(43));
-        Pages.button(page, "Sign in").click();
+        WebUiActions.button(page, "Sign in").click();
 
         assertThat(page.locator("form [role=alert]")).containsText("credential");
         assertThat(page.getByLabel("or the credential in it")).hasValue("");
-        browser.forgetRefusals();
-        assertThat(Pages.heading(page, "Sign in")).isVisible();
+        browser.discardUnauthorizedErrors();
+        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
     }
 
     @Test
-    void newTokensJoinLineIsThereToCopyAndGoneAfterwards() throws Exception {
-        Page page = admin();
-        Pages.go(page, "Tokens");
+    void showsCopyableJoinCommandOnlyOnce() throws Exception {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Tokens");
         page.getByLabel("Uses (0: any number)").fill("1");
         page.getByLabel("Tags, by commas").fill("blue, eu-1");
-        Pages.button(page, "Create token").click();
-        Locator line = page.locator(".joinline");
-        assertThat(line).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
-        String join = line.innerText();
-        String secret = join.substring(join.lastIndexOf('.') + 1);
+        WebUiActions.button(page, "Create token").click();
+        Locator commandElement = page.locator(".joinline");
+        assertThat(commandElement).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
+        String joinCommand = commandElement.innerText();
+        String secret = joinCommand.substring(joinCommand.lastIndexOf('.') + 1);
 
-        Pages.button(page, "Copy").click();
+        WebUiActions.button(page, "Copy").click();
         assertThat(page.locator("#messages")).hasText("copied");
-        assertEquals(join, page.evaluate("() => navigator.clipboard.readText()"));
-        assertThat(Pages.row(page, "blue, eu-1")).containsText("0 of 1");
+        assertEquals(joinCommand, page.evaluate("() => navigator.clipboard.readText()"));
+        assertThat(WebUiActions.row(page, "blue, eu-1")).containsText("0 of 1");
 
-        Pages.go(page, "Nodes");
-        Pages.go(page, "Tokens");
-        assertThat(Pages.row(page, "blue, eu-1")).isVisible();
+        WebUiActions.navigate(page, "Nodes");
+        WebUiActions.navigate(page, "Tokens");
+        assertThat(WebUiActions.row(page, "blue, eu-1")).isVisible();
         assertFalse(page.content().contains(secret), "the secret part of the token");
         assertEquals(0, page.locator(".joinline").count());
 
-        fabric.nodes.join("by-line-1", join.substring(join.lastIndexOf(' ') + 1));
-        assertThat(Pages.row(page, "blue, eu-1")).containsText("1 of 1");
+        fabric.nodes.join("by-line-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
+        assertThat(WebUiActions.row(page, "blue, eu-1")).containsText("1 of 1");
     }
 
     @Test
-    void revokedTokenIsShownSoAndCanDoNothing() {
-        Page page = admin();
-        Pages.go(page, "Tokens");
+    void revokedTokenShowsStateAndNoActions() {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Tokens");
         page.getByLabel("Tags, by commas").fill("short-lived");
-        Pages.button(page, "Create token").click();
+        WebUiActions.button(page, "Create token").click();
         assertThat(page.locator(".joinline")).isVisible();
-        Locator row = Pages.row(page, "short-lived");
+        Locator row = WebUiActions.row(page, "short-lived");
         row.getByRole(AriaRole.BUTTON).click();
-        Pages.button(page, "Cancel").click();
+        WebUiActions.button(page, "Cancel").click();
         assertThat(row).containsText("valid");
 
         row.getByRole(AriaRole.BUTTON).click();
@@ -163,49 +163,49 @@ class WebPageBrowserTest {
     }
 
     @Test
-    void nodeIsQuarantinedWithAReasonAndReleased() {
-        Page page = admin();
-        Pages.go(page, "Nodes");
-        Locator row = Pages.row(page, "web-1");
+    void quarantinesAndReleasesNode() {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Nodes");
+        Locator row = WebUiActions.row(page, "web-1");
         assertThat(row).containsText("online");
 
         row.getByText("Quarantine", new Locator.GetByTextOptions().setExact(true))
                 .click();
-        Pages.button(page.locator("#dialog"), "Quarantine").click();
+        WebUiActions.button(page.locator("#dialog"), "Quarantine").click();
         assertThat(page.locator("#dialog")).isVisible();
         page.getByLabel("Reason").fill("lost <b>laptop</b>");
-        Pages.button(page.locator("#dialog"), "Quarantine").click();
+        WebUiActions.button(page.locator("#dialog"), "Quarantine").click();
 
         assertThat(row).containsText("quarantined");
         assertThat(row).containsText("lost <b>laptop</b>");
         assertEquals(0, page.locator("td b").count());
-        Pages.button(row, "Release").click();
-        Pages.button(page.locator("#dialog"), "Release").click();
+        WebUiActions.button(row, "Release").click();
+        WebUiActions.button(page.locator("#dialog"), "Release").click();
         assertThat(row).containsText("online");
     }
 
     @Test
-    void nodeThatJoinsByAnotherClientShowsByItself() throws Exception {
-        Page page = admin();
-        Pages.go(page, "Nodes");
-        assertThat(Pages.row(page, "web-1")).isVisible();
+    void showsNodeChangesWithoutReload() throws Exception {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Nodes");
+        assertThat(WebUiActions.row(page, "web-1")).isVisible();
         page.evaluate("() => { window.notReloaded = true; }");
-        assertThat(Pages.row(page, "live-1")).hasCount(0);
+        assertThat(WebUiActions.row(page, "live-1")).hasCount(0);
 
-        fabric.nodes.join("live-1", fabric.token(1));
+        fabric.nodes.join("live-1", fabric.createToken(1));
 
-        assertThat(Pages.row(page, "live-1")).containsText("online");
-        fabric.nodes.silence("live-1");
-        assertThat(Pages.row(page, "live-1")).containsText("offline");
+        assertThat(WebUiActions.row(page, "live-1")).containsText("online");
+        fabric.nodes.stopHeartbeats("live-1");
+        assertThat(WebUiActions.row(page, "live-1")).containsText("offline");
         assertEquals(true, page.evaluate("() => window.notReloaded"));
     }
 
     @Test
-    void linkOfTheLoginCommandSignsAPhoneIn() throws Exception {
-        String link = ManagerClients.forOperator(fabric.admin())
+    void signInLinkWorksOnPhone() throws Exception {
+        String link = ManagerClients.forOperator(fabric.adminFile())
                 .call("POST", "/v1/sign-in/links", null, ApiResponses.SignInLink.class)
                 .link();
-        Page phone = browser.page(Browser.Look.PHONE);
+        Page phone = browser.newPage(HeadlessBrowser.DisplayProfile.PHONE);
 
         phone.navigate(link);
 
@@ -214,14 +214,15 @@ class WebPageBrowserTest {
     }
 
     @Test
-    void deathOfAManagerShowsByItself() throws Exception {
-        try (Fixture three = new Fixture(Files.createDirectory(root.resolve("three")), 3)) {
-            Page page = Pages.signIn(browser, Browser.Look.LIGHT, three.port(), three.admin());
-            assertThat(Pages.row(page, "m3").first()).containsText("follower");
+    void showsManagerFailureWithoutReload() throws Exception {
+        try (WebUiCluster threeManagers = new WebUiCluster(Files.createDirectory(root.resolve("three")), 3)) {
+            Page page = WebUiActions.signIn(
+                    browser, HeadlessBrowser.DisplayProfile.LIGHT, threeManagers.port(), threeManagers.adminFile());
+            assertThat(WebUiActions.row(page, "m3").first()).containsText("follower");
 
-            three.managers.get(2).close();
+            threeManagers.managers.get(2).close();
 
-            assertThat(Pages.row(page, "m3").first()).containsText("unreachable");
+            assertThat(WebUiActions.row(page, "m3").first()).containsText("unreachable");
             assertThat(page.locator(".trouble li.grave"))
                     .containsText("m3 is a manager that takes no part in decisions");
             assertThat(page.locator("#alarm")).hasText("1 thing needs a look");
@@ -229,13 +230,16 @@ class WebPageBrowserTest {
     }
 
     @Test
-    void viewerSeesAllAndNoButtonThatHeHasNoRightTo() throws Exception {
+    void viewerSeesAllViewsButNoWriteActions() throws Exception {
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");
-        Page page =
-                Pages.signIn(browser, Browser.Look.LIGHT, fabric.port(), fabric.operator(Operator.AccessLevel.VIEWER));
+        Page page = WebUiActions.signIn(
+                browser,
+                HeadlessBrowser.DisplayProfile.LIGHT,
+                fabric.port(),
+                fabric.createOperator(Operator.AccessLevel.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
-        for (String view : Pages.VIEWS) {
-            Pages.go(page, view);
+        for (String view : WebUiActions.VIEWS) {
+            WebUiActions.navigate(page, view);
             assertThat(page.locator("main table").first()).isVisible();
             List<String> buttons = page.locator("main button").allInnerTexts();
             assertTrue(
@@ -245,40 +249,40 @@ class WebPageBrowserTest {
     }
 
     @Test
-    void accessSaysWhoMayReachWhom_andWhatAnotherPolicyWouldDo() throws Exception {
+    void accessViewExplainsAndTestsPolicies() throws Exception {
         fabric.setPolicy("{'rules':[{'from':['node:web-1'],'to':['node:web-2'],'ports':['tcp/5432']}],"
                 + "'tests':[{'from':'node:web-1','to':'node:web-2','deny':['tcp/22']}]}");
-        Page page = admin();
-        Pages.go(page, "Access");
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Access");
         assertThat(page.locator("main table").first()).containsText("node:web-1node:web-2tcp/5432");
 
         page.getByLabel("From").fill("web-1");
         page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("web-2");
         page.getByLabel("Port").fill("tcp/5432");
-        Pages.button(page, "May it?").click();
-        Locator answers = page.locator("main [role=status]");
-        assertThat(answers.first()).containsText("Yes: rule 1 opens it");
+        WebUiActions.button(page, "May it?").click();
+        Locator results = page.locator("main [role=status]");
+        assertThat(results.first()).containsText("Yes: rule 1 opens it");
         page.getByLabel("Port").fill("tcp/22");
-        Pages.button(page, "May it?").click();
-        assertThat(answers.first()).containsText("No: no rule opens tcp/22 from web-1 to web-2");
+        WebUiActions.button(page, "May it?").click();
+        assertThat(results.first()).containsText("No: no rule opens tcp/22 from web-1 to web-2");
 
         Locator draft = page.getByLabel("A policy in JSON");
-        String inForce = draft.inputValue();
-        draft.fill(inForce.replace("\"tcp/5432\"", "\"tcp/22\""));
-        Pages.button(page, "Test").click();
-        assertThat(answers.last()).containsText("Refused: ");
+        String activePolicy = draft.inputValue();
+        draft.fill(activePolicy.replace("\"tcp/5432\"", "\"tcp/22\""));
+        WebUiActions.button(page, "Test").click();
+        assertThat(results.last()).containsText("Refused: ");
         draft.fill("{\"rules\":[]}");
-        Pages.button(page, "Test").click();
-        assertThat(answers.last()).containsText("It would close something between 1 of ");
+        WebUiActions.button(page, "Test").click();
+        assertThat(results.last()).containsText("It would close something between 1 of ");
         draft.fill("rules:");
-        Pages.button(page, "Test").click();
+        WebUiActions.button(page, "Test").click();
         assertThat(page.locator("#messages.wrong")).isVisible();
     }
 
     @Test
-    void meshSaysOfEachPairHowItIsReached() throws Exception {
-        Page page = admin();
-        Pages.go(page, "Mesh");
+    void meshViewShowsPathOfEachPair() throws Exception {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Mesh");
         Locator dot = page.locator("svg.mesh [role=button]").filter(new Locator.FilterOptions().setHasText("web-2"));
         dot.focus();
         dot.press("Enter");
@@ -286,7 +290,7 @@ class WebPageBrowserTest {
         assertThat(page.getByRole(AriaRole.HEADING, new Page.GetByRoleOptions().setName("Pairs of web-2")))
                 .isVisible();
         assertThat(page.getByLabel("Pairs of").locator("option:checked")).hasText("web-2");
-        Locator pair = Pages.row(page, "web-2 – web-1");
+        Locator pair = WebUiActions.row(page, "web-2 – web-1");
         assertThat(pair).containsText("direct");
         assertThat(pair).containsText(Pattern.compile("\\d+ s ago"));
         assertThat(page.locator("svg.mesh [role=button]").filter(new Locator.FilterOptions().setHasText("web-2")))
@@ -299,21 +303,21 @@ class WebPageBrowserTest {
                 .isPresent());
     }
 
-    /** The manager is real, but the test answers in its place that there are this many nodes. */
+    /** The manager is real, but the test stubs the responses that list the 1,000 nodes and their pairs. */
     @Test
-    void meshOfAThousandNodesAsksForThePairsOfTheChosenOneAlone() {
-        Page page = admin();
-        List<String> asked = new CopyOnWriteArrayList<>();
-        page.onRequest(request -> asked.add(URI.create(request.url()).getPath()));
+    void largeMeshFetchesOnlySelectedNodesPairs() {
+        Page page = signInAsAdmin();
+        List<String> requestedPaths = new CopyOnWriteArrayList<>();
+        page.onRequest(request -> requestedPaths.add(URI.create(request.url()).getPath()));
         page.route(
                 url -> url.endsWith("/v1/nodes"),
-                route -> route.fulfill(json(IntStream.range(0, 1_000)
+                route -> route.fulfill(listResponse(IntStream.range(0, 1_000)
                         .mapToObj(number ->
                                 "{\"id\":\"%s\",\"name\":\"p%d\",\"status\":\"online\",\"role\":\"peer\",\"peers\":999}"
                                         .formatted(NodeId.of(number), number)))));
         page.route(
                 url -> url.endsWith("/v1/nodes/" + NodeId.of(7) + "/pairs"),
-                route -> route.fulfill(json(IntStream.range(0, 1_000)
+                route -> route.fulfill(listResponse(IntStream.range(0, 1_000)
                         .filter(number -> number != 7)
                         .mapToObj(number ->
                                 "{\"node\":\"%s\",\"name\":\"p%d\",\"path\":\"%s\",\"via\":\"p1\",\"handshakeSeconds\":%d}"
@@ -323,7 +327,7 @@ class WebPageBrowserTest {
                                                 number == 8 ? "relayed" : "direct",
                                                 number == 999 ? 900 : 30)))));
 
-        Pages.go(page, "Mesh");
+        WebUiActions.navigate(page, "Mesh");
         assertThat(page.locator(".picture")).containsText("1000 nodes are too many for one picture");
         page.getByLabel("Pairs of").selectOption("p7");
 
@@ -332,41 +336,41 @@ class WebPageBrowserTest {
         assertThat(rows.first()).containsText("p7 – p999no session15 min ago");
         assertThat(rows.nth(1)).containsText("p7 – p8relayed by p1");
         assertThat(page.locator("caption").first()).containsText("849 more are left out, none of them worse");
-        assertFalse(asked.contains("/v1/mesh/pairs"), asked.toString());
+        assertFalse(requestedPaths.contains("/v1/mesh/pairs"), requestedPaths.toString());
     }
 
-    private static Route.FulfillOptions json(Stream<String> items) {
+    private static Route.FulfillOptions listResponse(Stream<String> items) {
         return new Route.FulfillOptions()
                 .setContentType("application/json")
                 .setBody("{\"items\":[" + items.collect(Collectors.joining(",")) + "],\"revision\":1}");
     }
 
     @Test
-    void theLinkOfATokenLetsOnePhoneAddItself() throws Exception {
-        Page page = admin();
-        Pages.go(page, "Tokens");
+    void deviceTokenLinkEnrollsPhone() throws Exception {
+        Page page = signInAsAdmin();
+        WebUiActions.navigate(page, "Tokens");
         page.getByLabel("Role").selectOption("device");
-        Pages.button(page, "Create token").click();
-        String link = scan(page);
+        WebUiActions.button(page, "Create token").click();
+        String link = scanQrCode(page);
         assertEquals(page.locator(".joinline").innerText(), link);
 
-        Page phone = Pages.open(browser, Browser.Look.LIGHT, fabric.port());
+        Page phone = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
         phone.navigate("about:blank");
         phone.navigate(link);
         phone.getByLabel("Name").fill("phone-1");
-        Pages.button(phone, "Add device").click();
-        String file = scan(phone);
-        Download download = phone.waitForDownload(Pages.button(phone, "Download")::click);
+        WebUiActions.button(phone, "Add device").click();
+        String file = scanQrCode(phone);
+        Download download = phone.waitForDownload(WebUiActions.button(phone, "Download")::click);
         assertTrue(file.startsWith("[Interface]\nPrivateKey = "));
         assertEquals(file, Files.readString(download.path()));
         assertTrue(download.suggestedFilename().matches("phone-1-[0-9a-f]{3}\\.conf"));
 
-        Pages.go(page, "Devices");
+        WebUiActions.navigate(page, "Devices");
         page.getByLabel("Name").fill("laptop-1");
-        Pages.button(page, "Add device").click();
-        assertThat(Pages.row(page, "laptop-1")).containsText("m1");
-        assertThat(Pages.row(page, "phone-1")).containsText("offline");
-        assertEquals(List.of(), Browser.findings(page));
+        WebUiActions.button(page, "Add device").click();
+        assertThat(WebUiActions.row(page, "laptop-1")).containsText("m1");
+        assertThat(WebUiActions.row(page, "phone-1")).containsText("offline");
+        assertEquals(List.of(), HeadlessBrowser.accessibilityViolations(page));
         for (String device : List.of("phone-1", "laptop-1")) {
             fabric.submit(new Command.RemoveNode(
                     fabric.managers
@@ -380,7 +384,7 @@ class WebPageBrowserTest {
         }
     }
 
-    private static String scan(Page page) throws Exception {
+    private static String scanQrCode(Page page) throws Exception {
         return QrDecoder.decode(
                 ImageIO.read(new ByteArrayInputStream(page.locator("img.qr").screenshot())));
     }

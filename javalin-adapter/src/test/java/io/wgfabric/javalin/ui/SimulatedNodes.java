@@ -29,39 +29,39 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes without interfaces: they join as every node does, with a token and a certificate of their own, and send
- * heartbeats that say what a test wants them to say of their pairs.
+ * Simulated nodes without WireGuard interfaces. They join normally, with a token and their own certificate, and send
+ * heartbeats whose pair reports the test controls.
  */
-final class TestNodes implements AutoCloseable {
+final class SimulatedNodes implements AutoCloseable {
     private static final String BACKEND = "kernel 6.1";
     private static final long MEGABYTE = 1_000_000;
 
-    /** The age in seconds of a session that has ended. */
-    private static final long OVER = 400;
+    /** A handshake age that marks a session as expired. */
+    private static final long EXPIRED_SESSION_SECONDS = 400;
 
-    /** Returns how a node reaches another one; null to say nothing of the pair. */
-    interface Say {
-        @Nullable PairReport of(String name, NodeId self, String other, NodeId otherId);
+    /** Supplies the report for a pair of nodes, or null to omit the pair. */
+    interface PairReporter {
+        @Nullable PairReport report(String name, NodeId self, String other, NodeId otherId);
     }
 
-    /** The parts of a node that are needed to speak for it. */
-    private record Speaker(NodeId id, ControlClient client) {}
+    /** The identity and client used to send one node's heartbeats. */
+    private record HeartbeatSender(NodeId id, ControlClient client) {}
 
     private final Path root;
-    private final Say say;
-    private final Map<String, Speaker> speakers = new ConcurrentSkipListMap<>();
+    private final PairReporter pairReporter;
+    private final Map<String, HeartbeatSender> senders = new ConcurrentSkipListMap<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-    private final Set<String> silent = ConcurrentHashMap.newKeySet();
-    private int beats;
+    private final Set<String> stopped = ConcurrentHashMap.newKeySet();
+    private int rounds;
 
-    TestNodes(Path root, Say say) {
+    SimulatedNodes(Path root, PairReporter pairReporter) {
         this.root = root;
-        this.say = say;
+        this.pairReporter = pairReporter;
         var unused = timer.scheduleWithFixedDelay(
-                this::beat, 0, PresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
+                this::sendHeartbeats, 0, PresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
-    /** Joins a peer, and sends its heartbeats from then on. */
+    /** Joins a peer and starts sending its heartbeats. */
     NodeId join(String name, String token) throws IOException {
         NodeStore store = new NodeStore(root.resolve("nodes").resolve(name));
         JoinClient.join(
@@ -75,68 +75,68 @@ final class TestNodes implements AutoCloseable {
                         TestCluster.freePort(),
                         "127.0.0.1",
                         null));
-        return speak(name, store);
+        return startHeartbeats(name, store);
     }
 
-    /** Sends the heartbeats of a node that has joined in another way. */
-    NodeId speak(String name, NodeStore store) throws IOException {
-        Speaker speaker = new Speaker(store.identity().node(), NodeClientFactory.of(store));
-        speakers.put(name, speaker);
-        return speaker.id();
+    /** Starts sending heartbeats for a node that has already joined. */
+    NodeId startHeartbeats(String name, NodeStore store) throws IOException {
+        HeartbeatSender sender = new HeartbeatSender(store.identity().node(), NodeClientFactory.of(store));
+        senders.put(name, sender);
+        return sender.id();
     }
 
-    /** Stops a node's heartbeats; the others then report that they have no session with it any more. */
-    void silence(String name) {
-        silent.add(name);
+    /** Stops a node's heartbeats. The other nodes then report their sessions with it as expired. */
+    void stopHeartbeats(String name) {
+        stopped.add(name);
     }
 
-    private void beat() {
-        int round = beats++;
-        for (Map.Entry<String, Speaker> each : new TreeMap<>(speakers).entrySet()) {
-            if (silent.contains(each.getKey())) {
+    private void sendHeartbeats() {
+        int round = rounds++;
+        for (Map.Entry<String, HeartbeatSender> entry : new TreeMap<>(senders).entrySet()) {
+            if (stopped.contains(entry.getKey())) {
                 continue;
             }
             try {
-                each.getValue()
+                entry.getValue()
                         .client()
                         .call(
                                 "POST",
                                 "/v1/heartbeat",
-                                heartbeat(each.getKey(), each.getValue().id(), round),
+                                heartbeat(entry.getKey(), entry.getValue().id(), round),
                                 String.class);
             } catch (RuntimeException e) {
-                // A manager may be away, or may refuse the node; the next heartbeat says the same again.
+                // The manager may be down or may reject the node. The next heartbeat retries.
             }
         }
     }
 
     private Heartbeat heartbeat(String name, NodeId self, int round) {
-        List<PairReport> all = new TreeMap<>(speakers)
+        List<PairReport> reports = new TreeMap<>(senders)
                 .entrySet().stream()
                         .filter(other -> !other.getKey().equals(name))
-                        .map(other -> silent.contains(other.getKey())
-                                ? PairReport.direct(other.getValue().id(), OVER)
-                                : say.of(
+                        .map(other -> stopped.contains(other.getKey())
+                                ? PairReport.direct(other.getValue().id(), EXPIRED_SESSION_SECONDS)
+                                : pairReporter.report(
                                         name,
                                         self,
                                         other.getKey(),
                                         other.getValue().id()))
                         .filter(report -> report != null)
                         .toList();
-        List<PairReport> rotated = new ArrayList<>(all);
+        List<PairReport> rotated = new ArrayList<>(reports);
         Collections.rotate(rotated, -round * Heartbeat.MAX_PAIRS);
-        List<PairReport> part = rotated.subList(0, Math.min(all.size(), Heartbeat.MAX_PAIRS));
-        long newest = all.stream()
+        List<PairReport> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
+        long newest = reports.stream()
                 .filter(report -> report.handshakeSeconds() != null)
                 .mapToLong(report -> report.handshakeSeconds())
                 .min()
                 .orElse(0);
-        long oldest = all.stream()
+        long oldest = reports.stream()
                 .filter(report -> report.handshakeSeconds() != null && report.handshakeSeconds() <= 180)
                 .mapToLong(report -> report.handshakeSeconds())
                 .max()
                 .orElse(0);
-        int live = (int) all.stream()
+        int live = (int) reports.stream()
                 .filter(report ->
                         report.via() != null || (report.handshakeSeconds() != null && report.handshakeSeconds() <= 180))
                 .count();
@@ -154,7 +154,7 @@ final class TestNodes implements AutoCloseable {
                 null,
                 null,
                 null,
-                part);
+                sample);
     }
 
     @Override

@@ -17,65 +17,65 @@ import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A real Keycloak on loopback, from the archive that the profile {@code keycloak} fetches. Its realms {@code staff} and
- * {@code others} have the same people, whose password is their name: alice is in the group network, bob in developers,
- * and carol in none.
+ * A real Keycloak server on loopback, unpacked by the {@code keycloak} Maven profile. The realms {@code staff} and
+ * {@code others} have the same users, each with their name as password: alice is in the group network, bob in
+ * developers, and carol in none.
  */
-final class Keycloak implements AutoCloseable {
+final class KeycloakServer implements AutoCloseable {
     static final String CLIENT = "fabric";
     static final String OTHER_CLIENT = "wiki";
 
-    private static final String REALM = """
+    private static final String REALM_TEMPLATE = """
             {"realm": "%s", "enabled": true, "groups": [{"name": "network"}, {"name": "developers"}],
              "users": [%s, %s, %s], "clients": [%s, %s]}""";
-    private static final String USER = """
+    private static final String USER_TEMPLATE = """
             {"id": "%1$s-%2$s", "username": "%2$s", "enabled": true, "email": "%2$s@example.net", "firstName": "%2$s",
              "lastName": "Example", "groups": [%3$s], "credentials": [{"type": "password", "value": "%2$s"}]}""";
 
-    /** The client as docs/SIGN-IN.md describes it; the grant by password is for this test's own tokens. */
-    private static final String CLIENT_FORM = """
+    /** The client described in docs/SIGN-IN.md, plus the password grant so that tests can obtain tokens directly. */
+    private static final String CLIENT_TEMPLATE = """
             {"clientId": "%s", "publicClient": true, "redirectUris": ["https://127.0.0.1:%d/ui/"], "directAccessGrantsEnabled": true,
              "attributes": {"oauth2.device.authorization.grant.enabled": "true", "oauth2.device.polling.interval": "1"},
              "protocolMappers": [{"name": "groups", "protocol": "openid-connect", "protocolMapper": "oidc-group-membership-mapper",
                "config": {"claim.name": "groups", "full.path": "false", "id.token.claim": "true"}}]}""";
 
-    private final String base = "http://127.0.0.1:" + TestCluster.freePort();
+    private final String baseUrl = "http://127.0.0.1:" + TestCluster.freePort();
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Process process;
 
-    /** @param page the port of the manager to whose page it sends browsers back */
-    Keycloak(Path folder, int page) throws IOException {
+    /** @param uiPort the port of the manager whose web UI is the redirect target */
+    KeycloakServer(Path logDir, int uiPort) throws IOException {
         Path home = Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this check needs -Pkeycloak"));
         Path imports = Files.createDirectories(home.resolve("data/import"));
         for (String realm : List.of("staff", "others")) {
             Files.writeString(
                     imports.resolve(realm + "-realm.json"),
-                    REALM.formatted(
+                    REALM_TEMPLATE.formatted(
                             realm,
-                            USER.formatted(realm, "alice", "\"network\""),
-                            USER.formatted(realm, "bob", "\"developers\""),
-                            USER.formatted(realm, "carol", ""),
-                            CLIENT_FORM.formatted(CLIENT, page),
-                            CLIENT_FORM.formatted(OTHER_CLIENT, page)));
+                            USER_TEMPLATE.formatted(realm, "alice", "\"network\""),
+                            USER_TEMPLATE.formatted(realm, "bob", "\"developers\""),
+                            USER_TEMPLATE.formatted(realm, "carol", ""),
+                            CLIENT_TEMPLATE.formatted(CLIENT, uiPort),
+                            CLIENT_TEMPLATE.formatted(OTHER_CLIENT, uiPort)));
         }
-        Path log = folder.resolve("keycloak.log");
-        ProcessBuilder start = new ProcessBuilder(
+        Path log = logDir.resolve("keycloak.log");
+        ProcessBuilder builder = new ProcessBuilder(
                         "sh",
                         home.resolve("bin/kc.sh").toString(),
                         "start-dev",
                         "--import-realm",
                         "--db=dev-mem",
                         "--http-host=127.0.0.1",
-                        "--http-port=" + URI.create(base).getPort())
+                        "--http-port=" + URI.create(baseUrl).getPort())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
-        start.environment()
+        builder.environment()
                 .putAll(Map.of(
                         "KC_BOOTSTRAP_ADMIN_USERNAME", "admin",
                         "KC_BOOTSTRAP_ADMIN_PASSWORD", "admin",
                         "JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m -Xmx1g"));
-        process = start.start();
+        process = builder.start();
         try {
             Awaitility.await()
                     .atMost(Duration.ofMinutes(5))
@@ -90,14 +90,14 @@ final class Keycloak implements AutoCloseable {
     }
 
     String issuer(String realm) {
-        return base + "/realms/" + realm;
+        return baseUrl + "/realms/" + realm;
     }
 
     String idToken(String realm, String client, String user) throws IOException, InterruptedException {
-        return tokens(realm, client, user).path("id_token").asString();
+        return requestTokens(realm, client, user).path("id_token").asString();
     }
 
-    private JsonNode tokens(String realm, String client, String user) throws IOException, InterruptedException {
+    private JsonNode requestTokens(String realm, String client, String user) throws IOException, InterruptedException {
         String form =
                 "grant_type=password&scope=openid&client_id=" + client + "&username=" + user + "&password=" + user;
         return Json.mapper()
@@ -106,13 +106,13 @@ final class Keycloak implements AutoCloseable {
                         .POST(HttpRequest.BodyPublishers.ofString(form))));
     }
 
-    /** Closes an account of the realm {@code staff}, as its admin does. */
-    void disable(String user) throws IOException, InterruptedException {
-        send(HttpRequest.newBuilder(URI.create(base + "/admin/realms/staff/users/staff-" + user))
+    /** Disables a user of the {@code staff} realm through the admin API. */
+    void disableUser(String user) throws IOException, InterruptedException {
+        send(HttpRequest.newBuilder(URI.create(baseUrl + "/admin/realms/staff/users/staff-" + user))
                 .header(
                         "Authorization",
                         "Bearer "
-                                + tokens("master", "admin-cli", "admin")
+                                + requestTokens("master", "admin-cli", "admin")
                                         .path("access_token")
                                         .asString())
                 .header("Content-Type", "application/json")
