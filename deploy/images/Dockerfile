@@ -24,7 +24,7 @@ COPY collect /build/
 # A start of a manager with all commands, and one of an agent alone, show which classes are loaded then.
 FROM jdk AS classes
 COPY kit /build/kit
-RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/kit/*' io.wgfabric.simulation.Rehearsal \
+RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/kit/*' io.wgfabric.simulation.CdsTraining \
   /build/agent.list
 
 FROM jdk AS manager-java

@@ -1,4 +1,4 @@
-/** The test kit: a fabric of real programs on one machine, and the {@code fabric lab} command that shows it. */
+/** A test kit that runs a cluster of real processes on one host, and the {@code fabric lab} demo built on it. */
 @NullMarked
 package io.wgfabric.simulation;
 

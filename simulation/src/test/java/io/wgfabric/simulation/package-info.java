@@ -1,4 +1,4 @@
-/** Tests of the whole. */
+/** Architecture tests that span all modules. */
 @NullMarked
 package io.wgfabric.simulation;
 

@@ -17,7 +17,7 @@ import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.report.Table;
-import io.wgfabric.simulation.Rehearsal;
+import io.wgfabric.simulation.CdsTraining;
 import io.wgfabric.simulation.cluster.Jvm;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
@@ -86,7 +86,7 @@ public final class Footprint {
     }
 
     private static JGroupsLog open(Path folder) throws IOException {
-        InetSocketAddress own = new InetSocketAddress(InetAddress.getLoopbackAddress(), Rehearsal.freePort());
+        InetSocketAddress own = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTraining.freePort());
         return JGroupsLog.builder()
                 .cluster("bench-footprint")
                 .self("a")

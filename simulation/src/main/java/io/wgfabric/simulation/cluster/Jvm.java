@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.javalin.cli.FabricMain;
-import io.wgfabric.simulation.Rehearsal;
+import io.wgfabric.simulation.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
@@ -161,7 +161,7 @@ public final class Jvm {
         Path list = folder.resolve("classes.list");
         Path made = folder.resolve("classes.jsa");
         try {
-            require(main(Shell.words(QUICK, "-XX:DumpLoadedClassList=" + list), Rehearsal.class));
+            require(main(Shell.words(QUICK, "-XX:DumpLoadedClassList=" + list), CdsTraining.class));
             require(Shell.words(
                     JAVA,
                     "-Xshare:dump",

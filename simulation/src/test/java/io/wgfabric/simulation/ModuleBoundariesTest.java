@@ -10,30 +10,30 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Tests which modules may depend on which, as docs/ARCHITECTURE.md draws them. */
-final class BoundariesTest {
-    private static JavaClasses fabric = new ClassFileImporter().importClasses();
+/** Enforces the module dependency rules described in docs/ARCHITECTURE.md. */
+final class ModuleBoundariesTest {
+    private static JavaClasses productionClasses = new ClassFileImporter().importClasses();
 
     @BeforeAll
-    static void read() {
-        fabric = new ClassFileImporter()
+    static void importClasses() {
+        productionClasses = new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                 .importPackages("io.wgfabric");
     }
 
     @Test
-    void theApiKnowsNothingButJava() {
+    void apiDependsOnlyOnJdk() {
         classes()
                 .that()
                 .resideInAPackage("io.wgfabric.api..")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.api..", "java..", "org.jspecify.annotations..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theCoreKnowsNoConsensusNoAgentAndNoServer() {
+    void coreDoesNotDependOnRaftAgentOrServer() {
         noClasses()
                 .that()
                 .resideInAPackage("io.wgfabric.core..")
@@ -48,11 +48,11 @@ final class BoundariesTest {
                         "org.jgroups..",
                         "io.javalin..",
                         "picocli..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theReplicationKnowsNoAgentAndNoServer() {
+    void replicationDoesNotDependOnAgentOrServer() {
         noClasses()
                 .that()
                 .resideInAPackage("io.wgfabric.jgroups..")
@@ -64,11 +64,11 @@ final class BoundariesTest {
                         "io.wgfabric.javalin..",
                         "io.wgfabric.simulation..",
                         "io.javalin..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theAgentKnowsNoConsensusAndNoServer() {
+    void agentDoesNotDependOnRaftOrServer() {
         noClasses()
                 .that()
                 .resideInAPackage("io.wgfabric.agent..")
@@ -82,33 +82,33 @@ final class BoundariesTest {
                         "org.jgroups..",
                         "io.javalin..",
                         "org.eclipse.jetty..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theManagerKnowsNoFramework() {
+    void managerDoesNotDependOnWebOrCliFrameworks() {
         noClasses()
                 .that()
                 .resideInAPackage("io.wgfabric.manager..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.javalin..", "io.javalin..", "org.eclipse.jetty..", "picocli..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theServerDoesNotKnowTheTestKit() {
+    void serverDoesNotDependOnTestKit() {
         noClasses()
                 .that()
                 .resideInAPackage("io.wgfabric.javalin..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.simulation..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theNetworksOfTheTestKitKnowNothingOfTheStory() {
+    void testNetworksDoNotDependOnLabServerOrAgent() {
         noClasses()
                 .that()
                 .resideInAnyPackage("..simulation.machine..", "..simulation.netns..", "..simulation.containers..")
@@ -119,35 +119,35 @@ final class BoundariesTest {
                         "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
                         "io.wgfabric.agent..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theCheckerOfHistoriesKnowsNothingButJava() {
+    void linearizabilityCheckerDependsOnlyOnJdk() {
         classes()
                 .that()
                 .resideInAPackage("io.wgfabric.simulation.history..")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.simulation.history..", "java..", "org.jspecify.annotations..")
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void theModulesFormNoCircle() {
+    void modulesHaveNoDependencyCycles() {
         SlicesRuleDefinition.slices()
                 .matching("io.wgfabric.(*)..")
                 .should()
                 .beFreeOfCycles()
-                .check(fabric);
+                .check(productionClasses);
     }
 
     @Test
-    void thePackagesOfTheTestKitFormNoCircle() {
+    void testKitPackagesHaveNoDependencyCycles() {
         SlicesRuleDefinition.slices()
                 .matching("io.wgfabric.simulation.(*)..")
                 .should()
                 .beFreeOfCycles()
-                .check(fabric);
+                .check(productionClasses);
     }
 }

@@ -27,11 +27,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Does in one short-lived process what managers, agents and commands do at their start, so that Java can archive the
- * classes that they load (class data sharing). It uses the loopback interface only, makes no tunnel and leaves nothing
- * behind.
+ * Class data sharing (CDS) training run that exercises manager, agent and CLI startup so that the JVM can archive the
+ * loaded classes. It uses only the loopback interface, creates no tunnels and leaves no files behind.
  */
-public final class Rehearsal {
+public final class CdsTraining {
     private static final List<String> MODULES = List.of(
             "fabric-api",
             "fabric-core",
@@ -42,28 +41,30 @@ public final class Rehearsal {
             "jose4j",
             "picocli");
 
-    private Rehearsal() {}
+    private CdsTraining() {}
 
     /**
-     * @param arguments the file for the names of the classes that an agent loads, for an archive of its own; empty for
-     *     none
+     * Runs the training.
+     *
+     * @param args optionally, the file to which the agent's class list is written, for a separate archive
      */
-    public static void main(String[] arguments) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("fabric-rehearsal-");
+    public static void main(String[] args) throws IOException, InterruptedException {
+        Path directory = Files.createTempDirectory("fabric-rehearsal-");
         try {
-            rehearse(folder, arguments.length == 0 ? null : arguments[0]);
+            train(directory, args.length == 0 ? null : args[0]);
         } finally {
-            Trees.delete(folder);
+            Trees.delete(directory);
         }
-        // Some classes are loaded only while tunnels exist, which this process must not make.
+        // Some classes are loaded only when tunnels exist, and this process must not create any.
         loadClasses(MODULES, List.of(""));
-        AgentRehearsal.useSystem();
+        AgentCdsTraining.exerciseSystemApis();
         FabricMain.main(new String[] {"--version"});
         System.exit(0);
     }
 
-    private static void rehearse(Path folder, @Nullable String agentClasses) throws IOException, InterruptedException {
-        Path data = folder.resolve("m1");
+    private static void train(Path directory, @Nullable String agentClassList)
+            throws IOException, InterruptedException {
+        Path data = directory.resolve("m1");
         ServerSettings settings = settings(freePort(), freePort());
         ServerEnvironment environment = new ServerEnvironment(
                 RestServer.FRONTEND,
@@ -75,51 +76,51 @@ public final class Rehearsal {
         try (FabricServer server = FabricServer.init(data, settings, pools, environment)) {
             String name = server.self().name().text();
             String context = data.resolve("operator.json").toString();
-            command("token", "create", "--role", "peer", "-o", "json", "--context", context);
-            command("token", "list", "--context", context);
-            command("node", "show", name, "--context", context);
-            command("node", "list", "--context", context);
-            command("status", "-o", "json", "--context", context);
-            command("status", "--data", data.toString());
-            command(
+            runCli("token", "create", "--role", "peer", "-o", "json", "--context", context);
+            runCli("token", "list", "--context", context);
+            runCli("node", "show", name, "--context", context);
+            runCli("node", "list", "--context", context);
+            runCli("status", "-o", "json", "--context", context);
+            runCli("status", "--data", data.toString());
+            runCli(
                     "peer",
                     "join",
                     "--token",
                     "none",
                     "--data",
-                    folder.resolve("p1").toString());
-            command("lab", "--peers", "0");
-            command("--help");
-            command("tokn");
-            if (agentClasses != null) {
-                String created =
-                        command("token", "create", "--role", "peer", "--uses", "2", "-o", "json", "--context", context);
-                String token = Json.mapper().readTree(created).path("token").asString();
-                rehearseAgent(folder.resolve("agent").toString(), token, agentClasses);
+                    directory.resolve("p1").toString());
+            runCli("lab", "--peers", "0");
+            runCli("--help");
+            runCli("tokn");
+            if (agentClassList != null) {
+                String response =
+                        runCli("token", "create", "--role", "peer", "--uses", "2", "-o", "json", "--context", context);
+                String token = Json.mapper().readTree(response).path("token").asString();
+                trainAgent(directory.resolve("agent").toString(), token, agentClassList);
             }
         }
     }
 
-    private static void rehearseAgent(String folder, String token, String classes)
+    private static void trainAgent(String directory, String token, String classList)
             throws IOException, InterruptedException {
         ProcessBuilder agent = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xshare:off",
                         "-XX:TieredStopAtLevel=1",
-                        "-XX:DumpLoadedClassList=" + classes,
+                        "-XX:DumpLoadedClassList=" + classList,
                         "-cp",
                         System.getProperty("java.class.path"),
-                        AgentRehearsal.class.getName(),
-                        folder)
+                        AgentCdsTraining.class.getName(),
+                        directory)
                 .inheritIO();
-        agent.environment().put(AgentRehearsal.TOKEN, token);
+        agent.environment().put(AgentCdsTraining.TOKEN_VARIABLE, token);
         int status = agent.start().waitFor();
         if (status != 0) {
             throw new IOException("the agent's rehearsal ended with status " + status);
         }
     }
 
-    /** Returns a TCP port at which nobody listens now. */
+    /** Returns a TCP port that is currently unused. */
     public static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
@@ -141,37 +142,37 @@ public final class Rehearsal {
                 false);
     }
 
-    /** Runs a {@code fabric} command and returns what it printed. */
-    static String command(String... arguments) {
+    /** Runs a {@code fabric} command in this process and returns its standard output. */
+    static String runCli(String... arguments) {
         StringWriter out = new StringWriter();
-        CommandLine line = FabricCommand.commandLine(arguments);
-        line.setOut(new PrintWriter(out));
-        line.setErr(new PrintWriter(new StringWriter()));
-        line.execute(arguments);
+        CommandLine commandLine = FabricCommand.commandLine(arguments);
+        commandLine.setOut(new PrintWriter(out));
+        commandLine.setErr(new PrintWriter(new StringWriter()));
+        commandLine.execute(arguments);
         return out.toString();
     }
 
     /**
-     * Loads classes by name.
+     * Loads the classes of the selected JARs without initializing them.
      *
-     * @param modules the beginnings of the names of the jars that they are in
-     * @param folders the folders in those jars; an empty name for all
+     * @param modules the name prefixes of the JARs
+     * @param directories the directories inside the JARs; an empty string selects all
      */
-    static void loadClasses(List<String> modules, List<String> folders) throws IOException {
-        for (String library : System.getProperty("java.class.path").split(":", -1)) {
-            Path jar = Path.of(library);
+    static void loadClasses(List<String> modules, List<String> directories) throws IOException {
+        for (String entry : System.getProperty("java.class.path").split(":", -1)) {
+            Path jar = Path.of(entry);
             if (modules.stream().anyMatch(module -> jar.getFileName().toString().startsWith(module + "-"))) {
-                try (FileSystem content = FileSystems.newFileSystem(jar)) {
-                    for (String folder : folders) {
-                        loadAll(content.getPath("/"), content.getPath("/", folder));
+                try (FileSystem jarFs = FileSystems.newFileSystem(jar)) {
+                    for (String directory : directories) {
+                        loadAll(jarFs.getPath("/"), jarFs.getPath("/", directory));
                     }
                 }
             }
         }
     }
 
-    private static void loadAll(Path root, Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void loadAll(Path root, Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".class")).toList()) {
                 String name = root.relativize(file).toString().replace('/', '.');
@@ -182,9 +183,9 @@ public final class Rehearsal {
 
     private static void load(String name) {
         try {
-            Class<?> unused = Class.forName(name, false, Rehearsal.class.getClassLoader());
+            Class<?> unused = Class.forName(name, false, CdsTraining.class.getClassLoader());
         } catch (ClassNotFoundException | LinkageError e) {
-            // The class needs a library that is optional: nobody loads it here either.
+            // The class depends on a missing optional library, so it is not loaded at run time either.
             System.err.println("not archived: " + name);
         }
     }

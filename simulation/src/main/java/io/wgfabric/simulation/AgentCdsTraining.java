@@ -1,0 +1,149 @@
+package io.wgfabric.simulation;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.agent.wireguard.WireGuardBackends;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.NodeName;
+import io.wgfabric.api.Role;
+import io.wgfabric.javalin.cli.FabricMain;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Class data sharing (CDS) training run for the agent, from startup until it is idle. It runs in a separate process so
+ * that the archive contains only the classes that an agent needs, which saves memory in every agent. It uses the
+ * manager started by {@link CdsTraining} and a fake WireGuard backend.
+ */
+final class AgentCdsTraining {
+    /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
+    private static final List<String> TUNNEL_PACKAGES =
+            List.of("io/wgfabric/agent/paths", "io/wgfabric/agent/wireguard");
+
+    /** The environment variable that holds a join token with two uses. */
+    static final String TOKEN_VARIABLE = "FABRIC_TOKEN";
+
+    private static final int TIMEOUT_SECONDS = 60;
+
+    private AgentCdsTraining() {}
+
+    /**
+     * Runs the agent training.
+     *
+     * @param args an unused directory for the node data
+     */
+    public static void main(String[] args) throws IOException, InterruptedException {
+        Path directory = Path.of(args[0]);
+        CdsTraining.runCli("peer", "join", "--token", "none", "--data", directory.toString());
+        var unusedStatus = FabricMain.run("peer", "join", "--token", "none", "--data", directory.toString());
+        String token = Objects.requireNonNull(System.getenv(TOKEN_VARIABLE), TOKEN_VARIABLE);
+        NodeStore store = join(directory.resolve("p1"), token);
+        FakeBackend backend = new FakeBackend();
+        try (Agent agent = Agent.start(store, List.of(), backend)) {
+            // Joining a second peer sends a netmap update to the first.
+            var unused = join(directory.resolve("p2"), token);
+            if (!backend.configured.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException("the agent " + agent.identity().name() + " heard of no other");
+            }
+        }
+        exerciseSystemApis();
+        CdsTraining.loadClasses(List.of("fabric-agent"), TUNNEL_PACKAGES);
+        System.exit(0);
+    }
+
+    private static NodeStore join(Path directory, String token) throws IOException {
+        NodeStore store = new NodeStore(directory);
+        NodeName name = new NodeName(String.valueOf(directory.getFileName()));
+        int port = CdsTraining.freePort();
+        var unused = JoinClient.join(
+                store, new JoinClient.JoinOptions(token, Role.PEER, name, null, port, port - 1, "127.0.0.1", null));
+        return store;
+    }
+
+    /** Exercises the APIs that a real WireGuard backend uses: subprocesses, Unix domain sockets and UDP probes. */
+    static void exerciseSystemApis() throws IOException, InterruptedException {
+        Process process = new ProcessBuilder("true").start();
+        process.getInputStream().readAllBytes();
+        process.onExit().join();
+        try (ServerSocketChannel server =
+                        ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(null);
+                SocketChannel client = SocketChannel.open(server.getLocalAddress())) {
+            client.write(ByteBuffer.allocate(1));
+            Files.delete(((UnixDomainSocketAddress) server.getLocalAddress()).getPath());
+        }
+        DatagramChannel.open().close();
+        try {
+            // Every command is replaced by 'true', so nothing changes and no routing rule is found afterwards.
+            Address address = Address.parse("192.0.2.1");
+            WireGuardBackends.open("wgf0", Set.of(), List.of("true"))
+                    .applyRouting(new RouteConfig(
+                            List.of(address),
+                            List.of(address.toPrefix()),
+                            List.of(),
+                            List.of(),
+                            Set.of(),
+                            Set.of(1),
+                            Set.of(),
+                            Set.of(),
+                            false));
+        } catch (NetworkConfigException e) {
+            // Expected. The classes loaded so far are archived.
+        }
+    }
+
+    /**
+     * A fake WireGuard backend that always reports the interfaces as absent, so the agent keeps trying to create them
+     * with all other nodes as peers.
+     */
+    private static final class FakeBackend implements WireGuardBackend {
+        /** Counts down for the initial configuration and for the one that adds a peer. */
+        private final CountDownLatch configured = new CountDownLatch(2);
+
+        private int maxPeers = -1;
+
+        @Override
+        public ActualNetwork read() {
+            return new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        }
+
+        @Override
+        public void apply(List<NetworkChange> changes) {
+            for (NetworkChange change : changes) {
+                if (change instanceof NetworkChange.SetPrivateKey key
+                        && key.peers().size() > maxPeers) {
+                    maxPeers = key.peers().size();
+                    configured.countDown();
+                }
+            }
+        }
+
+        @Override
+        public void tearDown() {
+            // Nothing to remove.
+        }
+
+        @Override
+        public String description() {
+            return "none";
+        }
+    }
+}
