@@ -30,7 +30,8 @@ class EdgeBoxesTest {
     @ParameterizedTest
     @ValueSource(classes = {ShopOnJdk.class, ShopOnSpring.class})
     void boxesJoinRotateAndOutliveTheShop(Class<?> application) {
-        try (FabricCluster shop = Shops.start(FabricCluster.of(3, 0).routed(), application, self -> List.of())) {
+        try (FabricCluster shop =
+                Shops.start(FabricCluster.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {
             List<FabricNode> acme = join(shop, "acme");
             List<FabricNode> globex = join(shop, "globex");
             assertApart(acme, globex);
@@ -74,7 +75,7 @@ class EdgeBoxesTest {
         assertReach(own);
         Parallel.map(own, box -> {
             assertEquals(Set.copyOf(outside), box.machine().unreachable(outside));
-            String status = box.fabric("peer", "status", "-o", "json").toString();
+            String status = box.runCli("peer", "status", "-o", "json").toString();
             others.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
             return box;
         });
@@ -102,7 +103,7 @@ class EdgeBoxesTest {
     private static void rotate(FabricNode box, FabricNode other, String when) {
         String before = keyOf(box);
         PingCount count = new Flow(other.machine(), box.v4(), Flow.INTERVAL).during(() -> {
-            box.fabric("peer", "rotate");
+            box.runCli("peer", "rotate");
             Await.until(box + " has another key", () -> !keyOf(box).equals(before));
         });
         tell("a rotation " + when, count);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,8 +63,8 @@ class GuideTest {
     /** Runs a program in a new JVM, and returns its standard output. */
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        Shell.Result result =
-                Shell.run(PROGRAM_TIMEOUT, Map.of(), Shell.words(java, Jvm.QUICK, "-cp", classPath, mainClass));
+        Shell.Result result = Shell.run(
+                PROGRAM_TIMEOUT, Map.of(), Shell.words(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
         assertTrue(result.ok(), result.err());
         return result.out();
     }

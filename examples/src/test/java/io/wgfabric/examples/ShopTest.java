@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ShopTest {
     private static FabricCluster start(Class<?> application, int members) {
         return Shops.start(
-                FabricCluster.of(members, 0).on(FabricCluster.Engine.PROCESS),
+                FabricCluster.of(members, 0).withEngine(FabricCluster.Engine.PROCESS),
                 application,
                 self -> List.of("SHOP_SELF=" + self, "SHOP_WITHOUT_HUB=1"));
     }

@@ -4,7 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
 import java.util.List;
@@ -23,8 +23,8 @@ final class Shops {
     private Shops() {}
 
     /** @param more gives more variables for the member at an address */
-    static FabricCluster start(FabricCluster.Plan plan, Class<?> application, Function<Address, List<String>> more) {
-        return plan.embedding(
+    static FabricCluster start(FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> more) {
+        return plan.withEmbeddedApp(
                         "The shop is open.",
                         (self, all) -> Shell.words(
                                 "env",
@@ -33,7 +33,8 @@ final class Shops {
                                 "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
                                 "SHOP_KEY=" + KEY,
                                 more.apply(self.address()),
-                                Jvm.main(Shell.words(Jvm.QUICK, WITHOUT_DNS), application)))
+                                JvmCommands.forMainClass(
+                                        Shell.words(JvmCommands.FAST_STARTUP, WITHOUT_DNS), application)))
                 .start();
     }
 
@@ -49,7 +50,7 @@ final class Shops {
                         method,
                         "-H",
                         BoxShop.KEY_HEADER + ": " + key,
-                        "https://" + member.api() + "/customers/" + path);
+                        "https://" + member.apiAddress() + "/customers/" + path);
     }
 
     /** Asks until it is decided, as a client does that gets 503 during an election. */

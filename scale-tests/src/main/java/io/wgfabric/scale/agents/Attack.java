@@ -2,7 +2,7 @@ package io.wgfabric.scale.agents;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,7 +99,7 @@ final class Attack implements AutoCloseable {
         Path operator = folder.resolve("eve.json");
         if (force.operator()) {
             managers.manager()
-                    .fabric(
+                    .runCli(
                             "operator",
                             "create",
                             "eve-" + folder.getFileName(),
@@ -113,9 +113,9 @@ final class Attack implements AutoCloseable {
                 Integer.toString(force.addresses()),
                 force.peer() ? token.toString() : NOBODY,
                 force.operator() ? operator.toString() : NOBODY));
-        arguments.addAll(managers.apis());
+        arguments.addAll(managers.apiAddresses());
         List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
-        command.addAll(Jvm.main(List.of("-Xmx2g"), Attackers.class, arguments));
+        command.addAll(JvmCommands.forMainClass(List.of("-Xmx2g"), Attackers.class, arguments));
         Path output = folder.resolve("strikes.txt");
         // The attackers end when their input does.
         Attack attack = new Attack(

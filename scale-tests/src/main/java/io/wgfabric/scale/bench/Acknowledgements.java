@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,8 +28,8 @@ final class Acknowledgements implements AutoCloseable {
     }
 
     static Acknowledgements start(Path log, List<String> arguments) throws IOException {
-        return new Acknowledgements(
-                Shell.converse(Map.of(), log, Jvm.main(List.of("-Xms128m", "-Xmx256m"), AskClient.class, arguments)));
+        return new Acknowledgements(Shell.converse(
+                Map.of(), log, JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), AskClient.class, arguments)));
     }
 
     private void read() {

@@ -85,8 +85,8 @@ public final class Builds {
 
     private FabricCluster start(String build, int peers) {
         return FabricCluster.of(3, peers)
-                .on(FabricCluster.Engine.NETNS)
-                .launcher(Path.of(launchers.getOrDefault(build, "")))
+                .withEngine(FabricCluster.Engine.NETNS)
+                .withLauncher(Path.of(launchers.getOrDefault(build, "")))
                 .start();
     }
 
@@ -141,7 +141,7 @@ public final class Builds {
                 "a Java that says hello, ms of a processor",
                 build,
                 cost(manager, java, "-cp", classes, Hello.class.getName()));
-        manager.fabric("status");
+        manager.runCli("status");
         double before = millis(manager);
         note("status on a manager, ms of a processor", build, cost(manager, fabric, "status"));
         note("and of that manager's", build, (millis(manager) - before) / COMMANDS);
@@ -154,7 +154,7 @@ public final class Builds {
     private static double cost(FabricNode at, Object... command) {
         List<String> timed =
                 Shell.words("env", "FABRIC_BUILD=never", "bash", "-c", TIMED, "bash", Shell.words(command));
-        String seconds = at.require(timed.toArray(String[]::new)).out().strip();
+        String seconds = at.runChecked(timed.toArray(String[]::new)).out().strip();
         return Stream.of(seconds.split(" ", -1))
                         .mapToDouble(Double::parseDouble)
                         .sum()
@@ -165,25 +165,26 @@ public final class Builds {
     private FabricNode starts(String build, FabricCluster fabric) {
         Address target = fabric.manager().v4();
         JoinToken token = fabric.peerToken();
-        FabricNode peer = fabric.prepare(Role.PEER);
-        Duration join = Times.of(() -> peer.begin(token)).plus(peer.machine().awaitAnswer(target));
+        FabricNode peer = fabric.createNode(Role.PEER);
+        Duration join = Times.of(() -> peer.launch(token)).plus(peer.machine().awaitAnswer(target));
         note("peer join to the first answered ping, ms", build, join.toNanos() / 1e6);
         peer.host().powerOff();
-        Duration again = Times.of(peer::resume).plus(peer.machine().awaitAnswer(target));
+        Duration again = Times.of(peer::relaunch).plus(peer.machine().awaitAnswer(target));
         note("peer run, interface gone, ms", build, again.toNanos() / 1e6);
         return peer;
     }
 
     private void tunnels(String build, FabricCluster fabric, FabricNode one, FabricNode other) {
         one.machine().awaitAnswer(other.v4());
-        Process server = other.host().spawn(Map.of(), fabric.logs().resolve("iperf3.log"), List.of("iperf3", "-s"));
+        Process server =
+                other.host().spawn(Map.of(), fabric.logDirectory().resolve("iperf3.log"), List.of("iperf3", "-s"));
         try {
             Await.until("iperf3 listens", () -> other.run("ss", "-Hltn").out().contains(":5201"));
             note("TCP, direct, Mbit/s", build, Throughput.flow(one.host(), other.v4(), 2) / 1e6);
-            other.processes().stream()
+            other.processUsage().stream()
                     .filter(process -> process.name().startsWith("wireguard"))
                     .forEach(process -> note("wireguard-go after it, MiB", build, process.residentKib() / 1024.0));
-            fabric.ask("mesh", "set", "--topology", "hub");
+            fabric.runCliJson("mesh", "set", "--topology", "hub");
             Await.until("both are spokes", () -> !one.isDirect(other) && !other.isDirect(one));
             one.machine().awaitAnswer(other.v4());
             note("TCP, through a hub, Mbit/s", build, Throughput.flow(one.host(), other.v4(), 2) / 1e6);
@@ -191,19 +192,19 @@ public final class Builds {
             server.destroyForcibly();
         }
         for (FabricNode peer : List.of(one, other)) {
-            peer.fabric("peer", "leave");
+            peer.runCli("peer", "leave");
             peer.machine().awaitEnd();
         }
-        fabric.ask("mesh", "set", "--topology", "mesh");
+        fabric.runCliJson("mesh", "set", "--topology", "mesh");
     }
 
     private void crowd(String build, FabricCluster fabric) {
         JoinToken token = fabric.peerToken();
         List<FabricNode> peers =
-                Stream.generate(() -> fabric.prepare(Role.PEER)).limit(CROWD).toList();
+                Stream.generate(() -> fabric.createNode(Role.PEER)).limit(CROWD).toList();
         double before = sum(fabric.managers());
         long began = System.nanoTime();
-        peers.forEach(peer -> peer.begin(token));
+        peers.forEach(peer -> peer.launch(token));
         Address target = fabric.manager().v4();
         peers.forEach(peer -> peer.machine().awaitAnswer(target));
         note(

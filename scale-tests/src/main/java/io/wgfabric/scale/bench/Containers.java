@@ -49,14 +49,14 @@ public final class Containers {
     private static Round measure(Run run, String tag) {
         long began = System.nanoTime();
         try (FabricCluster fabric = FabricCluster.of(3, Run.number("peers", 100))
-                .on(FabricCluster.Engine.DOCKER)
-                .tag(tag)
+                .withEngine(FabricCluster.Engine.DOCKER)
+                .withImageTag(tag)
                 .start()) {
             double seconds = Times.since(began).toNanos() / 1e9;
             run.load();
             List<Double> resident = fabric.peers().stream()
                     .limit(5)
-                    .flatMap(peer -> peer.processes().stream())
+                    .flatMap(peer -> peer.processUsage().stream())
                     .filter(process -> process.name().equals("java"))
                     .map(process -> process.residentKib() / KIB_PER_MIB)
                     .toList();

@@ -5,7 +5,7 @@ import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.Usage;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
@@ -91,8 +91,8 @@ public final class Following {
             List<String> jvm =
                     List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
             try (FabricCluster managers = FabricCluster.of(3, 0)
-                    .on(FabricCluster.Engine.PROCESS)
-                    .java(jvm)
+                    .withEngine(FabricCluster.Engine.PROCESS)
+                    .withJvmOptions(jvm)
                     .start()) {
                 new Following(managers).measure(run);
             }
@@ -109,7 +109,7 @@ public final class Following {
                 .filter(name -> name.startsWith("bench."))
                 .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));
         List<String> command = new ArrayList<>(List.of("unshare", "--net", "--mount", "sh", "-ec", OWN_FILES, "sh"));
-        command.addAll(Jvm.main(options, Following.class, List.of()));
+        command.addAll(JvmCommands.forMainClass(options, Following.class, List.of()));
         return new ProcessBuilder(command).inheritIO().start().waitFor();
     }
 
@@ -226,8 +226,8 @@ public final class Following {
         for (int i = 0; i < measured; i++) {
             if (POLICIES) {
                 policies++;
-                managers.rest()
-                        .decide(
+                managers.restClient()
+                        .sendWithRetry(
                                 "PUT",
                                 "/v1/policy",
                                 Map.of(
@@ -301,6 +301,6 @@ public final class Following {
 
     private void join(int number) {
         var unused = JoinedNode.join(
-                "member-" + number, token, managers.apis(), JoinedNode.endpoints(number, FIRST_PORT), false);
+                "member-" + number, token, managers.apiAddresses(), JoinedNode.endpoints(number, FIRST_PORT), false);
     }
 }

@@ -18,7 +18,7 @@ import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.CdsTraining;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -137,7 +137,7 @@ public final class Footprint {
             bytes = log.snapshotBytes();
         }
         List<String> options = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Xmx256m"));
-        Jvm.archiveClasses();
+        JvmCommands.ensureCdsArchive();
         List<Double> starts = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             starts.add(restart(run, members, options));
@@ -240,8 +240,8 @@ public final class Footprint {
     private double restart(Run run, int members, List<String> options) throws IOException {
         // The archive is of the jars that stand first, and this class may lie in a folder.
 
-        List<String> command =
-                Jvm.main(options, Footprint.class, List.of(folder.toString(), Integer.toString(members)));
+        List<String> command = JvmCommands.forMainClass(
+                options, Footprint.class, List.of(folder.toString(), Integer.toString(members)));
         long began = System.nanoTime();
         Process child = Shell.converse(Map.of(), run.folder().resolve("start.log"), command);
         try (BufferedReader lines =

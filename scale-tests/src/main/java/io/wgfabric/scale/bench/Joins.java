@@ -27,8 +27,8 @@ public final class Joins {
         int seconds = Run.number("seconds", 6);
         try (Run run = Run.begin("joins")) {
             try (FabricCluster managers = FabricCluster.of(3, 0)
-                            .on(FabricCluster.Engine.PROCESS)
-                            .java(List.of(
+                            .withEngine(FabricCluster.Engine.PROCESS)
+                            .withJvmOptions(List.of(
                                     "-XX:+UseSerialGC",
                                     "-Xms512m",
                                     "-Xmx512m",
@@ -37,8 +37,8 @@ public final class Joins {
                     Members library = Members.of(run, Members.onLoopback(), JoinMember.class);
                     Members etcd = Members.etcd(run, Members.onLoopback());
                     SideBySide systems = new SideBySide(run, List.of(1, 64))) {
-                managers.ask("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
-                String leader = managers.leader().api();
+                managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
+                String leader = managers.leader().apiAddress();
                 String token = managers.createToken(Role.PEER, 0).text();
                 systems.connect("join, HTTPS kept", "https", leader, token);
                 systems.connect("join, HTTPS new", "connect", leader, token);

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.Links;
@@ -27,12 +27,12 @@ final class LabMembers {
         List<String> fronts = members.fronts().stream()
                 .map(front -> (members.isEtcd() ? "http://" : "") + front)
                 .toList();
-        host.spawn(Map.of(), host.log(), Jvm.main(List.of("-Xmx512m"), Writer.class, fronts));
+        host.spawn(Map.of(), host.log(), JvmCommands.forMainClass(List.of("-Xmx512m"), Writer.class, fronts));
         awaitCalm();
     }
 
-    static FabricCluster.Plan plan(int count) {
-        return FabricCluster.of(count, 0).on(FabricCluster.Engine.NETNS);
+    static FabricCluster.Builder plan(int count) {
+        return FabricCluster.of(count, 0).withEngine(FabricCluster.Engine.NETNS);
     }
 
     FabricNode node(int number) {

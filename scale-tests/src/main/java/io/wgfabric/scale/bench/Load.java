@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Shell;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -26,8 +26,8 @@ final class Load implements AutoCloseable {
 
     /** @param client see {@link LoadClient#main} */
     static Load start(Path log, List<String> client) throws IOException {
-        return new Load(
-                Shell.converse(Map.of(), log, Jvm.main(List.of("-Xms256m", "-Xmx256m"), LoadClient.class, client)));
+        return new Load(Shell.converse(
+                Map.of(), log, JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadClient.class, client)));
     }
 
     LoadClient.Measured run(int inFlight, long millis) throws IOException {

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Packages;
 import io.wgfabric.simulation.machine.Shell;
@@ -37,10 +37,10 @@ final class Members implements AutoCloseable {
         List<String> command(int number, Path data, List<Address> all, Authority authority);
     }
 
-    private Members(Run run, FabricCluster.Plan plan, boolean etcd, Program program) throws IOException {
+    private Members(Run run, FabricCluster.Builder plan, boolean etcd, Program program) throws IOException {
         this.etcd = etcd;
         Authority authority = new Authority(Trees.temporary(run.folder(), "keys"));
-        cluster = plan.embedding("", (self, all) -> {
+        cluster = plan.withEmbeddedApp("", (self, all) -> {
                     int number = all.indexOf(self.address());
                     try {
                         authority.issue(MemberPlan.id(number), self.address().toString());
@@ -53,30 +53,30 @@ final class Members implements AutoCloseable {
     }
 
     /** Returns the plan of three plain processes. */
-    static FabricCluster.Plan onLoopback() {
-        return FabricCluster.of(COUNT, 0).on(FabricCluster.Engine.PROCESS);
+    static FabricCluster.Builder onLoopback() {
+        return FabricCluster.of(COUNT, 0).withEngine(FabricCluster.Engine.PROCESS);
     }
 
     /** Starts members with a {@link Front}. */
-    static Members of(Run run, FabricCluster.Plan plan, Class<?> main) throws IOException {
+    static Members of(Run run, FabricCluster.Builder plan, Class<?> main) throws IOException {
         Members members = new Members(run, plan, false, (number, data, all, authority) -> {
             List<InetSocketAddress> peers = all.stream()
                     .map(each -> MemberPlan.address(each + ":" + PEER_PORT))
                     .toList();
             InetSocketAddress front = MemberPlan.address(all.get(number) + ":" + FRONT_PORT);
-            return Jvm.main(
+            return JvmCommands.forMainClass(
                     List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
                     main,
                     new MemberPlan(peers, number, front, data, authority.folder()).arguments());
         });
         if (main != StockMember.class && main != JoinMember.class) {
-            members.node(0).machine().sh("\"$@\"", Jvm.main(Members.class, members.fronts()));
+            members.node(0).machine().sh("\"$@\"", JvmCommands.forMainClass(Members.class, members.fronts()));
         }
         return members;
     }
 
     /** Starts members of etcd with its standard settings, and plaintext to clients. */
-    static Members etcd(Run run, FabricCluster.Plan plan) throws IOException {
+    static Members etcd(Run run, FabricCluster.Builder plan) throws IOException {
         Packages.provide(Map.of(ETCD, "etcd-server"), line -> Run.say("%s", line));
         return new Members(run, plan, true, (number, data, all, authority) -> {
             String name = MemberPlan.id(number);

@@ -59,8 +59,8 @@ public final class Outages {
         int kills = Run.number("kills", 20);
         try (Run run = Run.begin("outages")) {
             try (FabricCluster fabric = FabricCluster.of(3, 0)
-                            .on(FabricCluster.Engine.PROCESS)
-                            .java(List.of("-Xms256m", "-Xmx256m"))
+                            .withEngine(FabricCluster.Engine.PROCESS)
+                            .withJvmOptions(List.of("-Xms256m", "-Xmx256m"))
                             .start();
                     Members etcd = Members.etcd(run, Members.onLoopback());
                     Acknowledgements joins = Acknowledgements.start(
@@ -74,8 +74,8 @@ public final class Outages {
                         new Subject(
                                 fabric,
                                 () -> fabric.managers()
-                                        .indexOf(fabric.node(fabric.rest()
-                                                .decide("GET", "/v1/status", null)
+                                        .indexOf(fabric.node(fabric.restClient()
+                                                .sendWithRetry("GET", "/v1/status", null)
                                                 .at("/leader/name")
                                                 .asString())),
                                 () -> settle(fabric),
@@ -161,11 +161,11 @@ public final class Outages {
 
     /** Removes the peers too, so that joins do not become slower from one kill to the next. */
     private static void settle(FabricCluster fabric) {
-        fabric.awaitOneState();
-        fabric.ask("node", "list")
+        fabric.awaitConsistentState();
+        fabric.runCliJson("node", "list")
                 .valueStream()
                 .filter(node -> node.path("role").asString().equals("peer"))
-                .forEach(node -> fabric.rest()
-                        .decide("DELETE", "/v1/nodes/" + node.path("id").asString() + "?keep-token=true", null));
+                .forEach(node -> fabric.restClient()
+                        .sendWithRetry("DELETE", "/v1/nodes/" + node.path("id").asString() + "?keep-token=true", null));
     }
 }

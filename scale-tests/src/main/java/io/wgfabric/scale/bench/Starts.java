@@ -6,7 +6,7 @@ import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Packages;
 import io.wgfabric.simulation.machine.Times;
@@ -49,7 +49,7 @@ public final class Starts {
     /** {@code -Dbench.rounds=} changes the length. */
     public static void main(String[] arguments) throws Exception {
         Packages.provide(Map.of("nebula", "nebula"), line -> Run.say("%s", line));
-        System.setProperty(Jvm.LAUNCHER, Following.launcher());
+        System.setProperty(JvmCommands.LAUNCHER_PROPERTY, Following.launcher());
         // The lab takes the launcher's last build, so there has to be one.
         if (new ProcessBuilder(Following.launcher(), "--version")
                         .inheritIO()
@@ -60,8 +60,10 @@ public final class Starts {
         }
         int rounds = Run.number("rounds", 10);
         try (Run run = Run.begin("starts");
-                FabricCluster fabric =
-                        FabricCluster.of(1, 0).routed().java(List.of()).start()) {
+                FabricCluster fabric = FabricCluster.of(1, 0)
+                        .withRoutedNetwork()
+                        .withJvmOptions(List.of())
+                        .start()) {
             new Starts(fabric).measure(run, rounds);
         }
     }
@@ -74,11 +76,11 @@ public final class Starts {
         startNebula(lighthouse, LIGHTHOUSE, lighthouse);
         for (int round = 0; round < rounds; round++) {
             run.load();
-            FabricNode peer = fabric.prepare(Role.PEER);
-            joins.add(
-                    millis(Times.of(() -> peer.begin(token)).plus(peer.machine().awaitAnswer(target))));
+            FabricNode peer = fabric.createNode(Role.PEER);
+            joins.add(millis(
+                    Times.of(() -> peer.launch(token)).plus(peer.machine().awaitAnswer(target))));
             peer.host().powerOff();
-            restarts.add(millis(Times.of(peer::resume).plus(peer.machine().awaitAnswer(target))));
+            restarts.add(millis(Times.of(peer::relaunch).plus(peer.machine().awaitAnswer(target))));
             LabHost other = network.add("n" + round, "10.77.8." + (10 + round));
             Address address = Address.parse("192.168.88." + (10 + round));
             certify(other, address);

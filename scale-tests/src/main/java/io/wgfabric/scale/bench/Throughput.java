@@ -46,9 +46,10 @@ public final class Throughput {
     /** {@code -Dbench.rounds=} and {@code -Dbench.seconds=} change the length. */
     public static void main(String[] arguments) throws Exception {
         try (Run run = Run.begin("throughput");
-                FabricCluster fabric =
-                        FabricCluster.of(1, 2).on(FabricCluster.Engine.NETNS).start()) {
-            fabric.awaitMesh().require();
+                FabricCluster fabric = FabricCluster.of(1, 2)
+                        .withEngine(FabricCluster.Engine.NETNS)
+                        .start()) {
+            fabric.awaitMesh().requireComplete();
             new Throughput(run).measure(fabric.network(), fabric.node("p1"), fabric.node("p2"));
         }
     }

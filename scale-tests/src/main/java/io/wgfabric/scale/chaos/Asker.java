@@ -2,8 +2,8 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
-import io.wgfabric.simulation.cluster.RestClient.End;
-import io.wgfabric.simulation.cluster.RestClient.Reply;
+import io.wgfabric.simulation.cluster.RestClient.Completion;
+import io.wgfabric.simulation.cluster.RestClient.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -49,17 +49,19 @@ final class Asker {
 
     /** Asks one manager once. */
     Told once(FabricNode host, Request request) {
-        return told(cluster.fabric.rest().ask(host, request.method(), request.path(), request.key(), request.body()));
+        return told(cluster.fabric
+                .restClient()
+                .send(host, request.method(), request.path(), request.key(), request.body()));
     }
 
-    private Told told(Reply reply) {
-        if (reply.end() == End.NOT_CONNECTED) {
+    private Told told(Response reply) {
+        if (reply.end() == Completion.NOT_CONNECTED) {
             return new NotDone();
         }
-        if (reply.end() == End.NO_ANSWER) {
+        if (reply.end() == Completion.NO_ANSWER) {
             return new Unknown();
         }
-        JsonNode body = RestClient.tree(reply.body().isEmpty() ? "{}" : reply.body());
+        JsonNode body = RestClient.parseJson(reply.body().isEmpty() ? "{}" : reply.body());
         String type = body.path("type").asString("");
         String slug = type.substring(type.lastIndexOf(':') + 1);
         if (reply.status() == 503 && slug.equals("unavailable")) {

@@ -72,7 +72,8 @@ final class Auditor {
     /** Copies what a manager has beyond what is known; answers whether a majority confirmed that this is all. */
     synchronized boolean copy(FabricNode host) {
         while (true) {
-            Optional<JsonNode> page = cluster.fabric.rest().look(host, "/v1/audit?limit=" + PAGE + "&after=" + last);
+            Optional<JsonNode> page =
+                    cluster.fabric.restClient().get(host, "/v1/audit?limit=" + PAGE + "&after=" + last);
             if (page.isEmpty()) {
                 return false;
             }

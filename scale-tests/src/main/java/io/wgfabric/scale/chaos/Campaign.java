@@ -5,7 +5,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Clocks;
 import io.wgfabric.simulation.machine.LabException;
@@ -75,12 +75,12 @@ final class Campaign implements AutoCloseable {
         String snapshots = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
                 + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
         cluster = new Quorum(FabricCluster.of(machines, 0)
-                .on(FabricCluster.Engine.NETNS)
+                .withEngine(FabricCluster.Engine.NETNS)
                 .withoutTunnels()
-                .java(Shell.words(Jvm.QUICK, snapshots))
-                .open());
+                .withJvmOptions(Shell.words(JvmCommands.FAST_STARTUP, snapshots))
+                .startEmpty());
         for (int i = 0; i < machines; i++) {
-            Links.shrinkBuffers(cluster.fabric.prepare(Role.MGMT).host());
+            Links.shrinkBuffers(cluster.fabric.createNode(Role.MGMT).host());
         }
         outages = new WriteGaps(() -> faults.get());
         workload = new Workload(cluster, ledger, outages, seed, planned, pause);
@@ -98,7 +98,7 @@ final class Campaign implements AutoCloseable {
                 name,
                 managers,
                 elapsed(),
-                cluster.fabric.logs()));
+                cluster.fabric.logDirectory()));
         auditor.start();
         workload.start(hosts, clients);
         var unused = progress.scheduleWithFixedDelay(this::tell, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
@@ -198,7 +198,7 @@ final class Campaign implements AutoCloseable {
         Trees.write(summaries.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
             throw new AssertionError(violations.size() + " violations, the first: " + violations.get(0) + "; logs in "
-                    + cluster.fabric.logs() + ", seed " + seed);
+                    + cluster.fabric.logDirectory() + ", seed " + seed);
         }
     }
 

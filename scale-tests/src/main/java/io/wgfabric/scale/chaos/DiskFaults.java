@@ -49,12 +49,12 @@ final class DiskFaults {
         Disks.fail(host.host());
         stops(host, READ_ONLY);
         Disks.writable(host.host(), false);
-        host.resume();
+        host.relaunch();
         int status = host.machine().awaitEnd();
-        boolean said = host.lastWords(20).stream().anyMatch(line -> line.contains("Read-only file system"));
+        boolean said = host.tailOutput(20).stream().anyMatch(line -> line.contains("Read-only file system"));
         if (status == 0 || !said) {
             campaign.ledger.violation(
-                    host + " on a read-only disk ended with status " + status + " and said " + host.lastWords(20));
+                    host + " on a read-only disk ended with status " + status + " and said " + host.tailOutput(20));
         }
         Disks.repair(host.host());
         comesBack(host);
@@ -63,7 +63,7 @@ final class DiskFaults {
 
     private void stops(FabricNode host, Pattern message) {
         int status = host.machine().awaitEnd();
-        List<String> said = host.lastWords(20);
+        List<String> said = host.tailOutput(20);
         if (status == 0 || said.stream().noneMatch(line -> message.matcher(line).find())) {
             campaign.ledger.violation(host + " ended with status " + status + " and said " + said);
         }
@@ -72,7 +72,7 @@ final class DiskFaults {
     }
 
     private void comesBack(FabricNode host) {
-        host.resume();
+        host.relaunch();
         cluster.awaitServing(host);
     }
 }

@@ -48,7 +48,7 @@ final class Harm {
         victims.forEach(host -> host.local().process().destroyForcibly());
         victims.forEach(FabricNode::kill);
         sleep(dice.nextInt(3_000));
-        victims.forEach(FabricNode::resume);
+        victims.forEach(FabricNode::relaunch);
         victims.forEach(host -> cluster.awaitServing(host));
     }
 
@@ -66,8 +66,8 @@ final class Harm {
         }
         for (FabricNode node : victims) {
             Stream<String> others =
-                    victims.stream().filter(other -> other != node).map(other -> "--manager=" + other.api());
-            node.resume(Stream.concat(Stream.of("--advertise=" + node.address()), others)
+                    victims.stream().filter(other -> other != node).map(other -> "--manager=" + other.apiAddress());
+            node.relaunch(Stream.concat(Stream.of("--advertise=" + node.address()), others)
                     .toArray(String[]::new));
         }
         victims.forEach(host -> cluster.awaitServing(host));

@@ -94,7 +94,7 @@ final class Nemesis {
         this.cluster = cluster;
         this.ledger = ledger;
         random = new Random(seed);
-        log = cluster.fabric.logs().resolve("nemesis.log");
+        log = cluster.fabric.logDirectory().resolve("nemesis.log");
         harm = new Harm(cluster, length);
         thread.setDaemon(true);
     }
@@ -257,7 +257,7 @@ final class Nemesis {
         for (FabricNode host : victims) {
             host.kill();
             Trees.delete(host.host().data());
-            host.resume();
+            host.relaunch();
             if (host.machine().awaitEnd() == 0) {
                 ledger.violation(host + " started from an empty disk");
             }

@@ -23,40 +23,44 @@ final class Quorum {
     /** Starts this many managers, each on the next machine. */
     void found(int managers) {
         FabricNode first = free().get(0);
-        first.begin(null, "--pool", "10.64.0.0/12", "--pool6", "none");
-        first.awaitUp();
+        first.launch(null, "--pool", "10.64.0.0/12", "--pool6", "none");
+        first.awaitReady();
         members.add(first);
         free().subList(0, managers - 1).forEach(this::join);
     }
 
     /** Lets a manager join on a machine where none runs; returns once it has a vote. */
     void join(FabricNode host) {
-        host.begin(JoinToken.of(fabric.rest().decide("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
-        host.awaitUp();
+        host.launch(JoinToken.of(
+                fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
+        host.awaitReady();
         members.add(host);
     }
 
     /** Removes a manager from the cluster, whether it runs or not. */
     void remove(FabricNode host) {
-        String id = fabric.rest()
-                .decide("GET", "/v1/nodes/" + host.name(), null)
+        String id = fabric.restClient()
+                .sendWithRetry("GET", "/v1/nodes/" + host.name(), null)
                 .path("id")
                 .asString();
-        fabric.rest().decide("DELETE", "/v1/nodes/" + id, null);
+        fabric.restClient().sendWithRetry("DELETE", "/v1/nodes/" + id, null);
         members.remove(host);
     }
 
     /** Waits until a manager answers: it listens only once a majority has confirmed its state. */
     void awaitServing(FabricNode host) {
-        host.awaitUp();
+        host.awaitReady();
         Await.until(
                 host + " answers",
-                () -> fabric.rest().ask(host, "GET", "/healthz", "-", null).status() == 200);
+                () -> fabric.restClient()
+                                .send(host, "GET", "/healthz", "-", null)
+                                .status()
+                        == 200);
     }
 
     /** Returns the leader, as the first manager names it that answers. */
     Optional<FabricNode> leader() {
-        String name = fabric.rest().look("/v1/status").at("/leader/name").asString("");
+        String name = fabric.restClient().get("/v1/status").at("/leader/name").asString("");
         return members.stream().filter(each -> each.name().equals(name)).findFirst();
     }
 

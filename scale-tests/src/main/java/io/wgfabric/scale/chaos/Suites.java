@@ -97,7 +97,7 @@ final class Suites {
                 Await.pass(Duration.ofMillis(random.nextInt(300)));
                 hosts.forEach(host -> host.local().process().destroyForcibly());
                 hosts.forEach(FabricNode::kill);
-                hosts.forEach(FabricNode::resume);
+                hosts.forEach(FabricNode::relaunch);
                 hosts.forEach(host -> campaign.cluster.awaitServing(host));
                 campaign.workload.quiet(true);
                 campaign.workload.awaitIdle(BACK_LIMIT);

@@ -65,7 +65,7 @@ final class Verification {
 
     private void nodes(Map<String, JsonNode> nodes, long invoked, long returned) {
         for (NodeFact node : ledger.nodes.values()) {
-            workload.nodeSeen(node, nodes.getOrDefault(node.id(), RestClient.tree("{}")), invoked, returned);
+            workload.nodeSeen(node, nodes.getOrDefault(node.id(), RestClient.parseJson("{}")), invoked, returned);
         }
         Map<String, String> holders = new HashMap<>();
         Map<String, String> names = new HashMap<>();
@@ -105,7 +105,7 @@ final class Verification {
             seen.clear();
             List<FabricNode> members = cluster.members();
             for (FabricNode host : members) {
-                cluster.fabric.rest().look(host, "/v1/status?exact=true").ifPresent(status -> {
+                cluster.fabric.restClient().get(host, "/v1/status?exact=true").ifPresent(status -> {
                     long revision = status.path("revision").asLong(0);
                     ledger.digest(host.name(), status);
                     seen.put(host.name(), revision);
@@ -138,8 +138,8 @@ final class Verification {
         String after = "";
         while (true) {
             Optional<JsonNode> page = cluster.fabric
-                    .rest()
-                    .look(host, "/v1/" + what + "?limit=1000" + (after.isEmpty() ? "" : "&after=" + after));
+                    .restClient()
+                    .get(host, "/v1/" + what + "?limit=1000" + (after.isEmpty() ? "" : "&after=" + after));
             if (page.isEmpty() || page.get().path("stale").asBoolean(false)) {
                 return false;
             }

@@ -6,7 +6,7 @@ import io.wgfabric.scale.dataplane.Talker.Tally;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.LabException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -125,7 +125,7 @@ final class Conversations implements AutoCloseable {
     }
 
     private Process launch(FabricNode node, List<Pair> pairs, Duration period) {
-        List<String> command = new ArrayList<>(Jvm.main(Talker.class));
+        List<String> command = new ArrayList<>(JvmCommands.forMainClass(Talker.class));
         command.add(Integer.toString(nodes.indexOf(node)));
         command.add(Long.toString(period.toMillis()));
         for (Pair pair : pairs) {

@@ -110,6 +110,6 @@ final class Interfaces {
                 .filter(each -> each.info().command().orElse("").endsWith("wireguard-go"))
                 .forEach(ProcessHandle::destroyForcibly);
         node.run("ip", "link", "delete", FabricNode.INTERFACE);
-        Await.until("the interfaces of " + node + " go", () -> node.key().isEmpty());
+        Await.until("the interfaces of " + node + " go", () -> node.publicKey().isEmpty());
     }
 }

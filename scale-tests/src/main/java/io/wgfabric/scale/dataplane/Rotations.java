@@ -27,7 +27,7 @@ final class Rotations {
         return IntStream.range(0, count)
                 .mapToObj(i -> {
                     Map<FabricNode, Set<String>> before = keys(List.of(node));
-                    fabric.ask("node", "rotate", node.name());
+                    fabric.runCliJson("node", "rotate", node.name());
                     return awaitEnd(before);
                 })
                 .toList();
@@ -35,13 +35,13 @@ final class Rotations {
 
     Map<FabricNode, Set<String>> keys(List<FabricNode> nodes) {
         Map<FabricNode, Set<String>> keys = new HashMap<>();
-        nodes.forEach(node -> keys.put(node, FabricCluster.keys(show(node))));
+        nodes.forEach(node -> keys.put(node, FabricCluster.publicKeys(show(node))));
         return keys;
     }
 
     /** Asks for the rotation of a node and does not wait. */
     void begin(FabricNode node) {
-        fabric.rest().decide("POST", "/v1/nodes/" + node.name() + "/rotate", null);
+        fabric.restClient().sendWithRetry("POST", "/v1/nodes/" + node.name() + "/rotate", null);
     }
 
     /** Waits until all these nodes are at rest with other keys on both planes. */
@@ -66,7 +66,7 @@ final class Rotations {
     /** Returns whether a node has other keys; no answer counts as no. */
     private static boolean hasTurned(JsonNode shown, Set<String> before) {
         return shown.path("keys").isObject()
-                && FabricCluster.keys(shown).stream().noneMatch(before::contains);
+                && FabricCluster.publicKeys(shown).stream().noneMatch(before::contains);
     }
 
     boolean isAtRest(FabricNode node) {
@@ -80,7 +80,7 @@ final class Rotations {
 
     /** Returns a node as the managers see it; a missing node while none of them answers. */
     JsonNode show(FabricNode node) {
-        return fabric.rest().look("/v1/nodes/" + node);
+        return fabric.restClient().get("/v1/nodes/" + node);
     }
 
     /** Returns the phase of a node's rotation; empty at rest, or while no manager answers. */

@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.LabException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -22,7 +22,7 @@ final class Stalls implements AutoCloseable {
     private final BufferedWriter in;
 
     private Stalls(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
-        List<String> program = Jvm.main(Stream.class);
+        List<String> program = JvmCommands.forMainClass(Stream.class);
         receiver = to.host().converse(program);
         out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
         in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
@@ -31,7 +31,7 @@ final class Stalls implements AutoCloseable {
         }
         List<String> command = new ArrayList<>(program);
         command.add(to.v4().toString());
-        sender = from.host().spawn(Map.of(), fabric.logs().resolve(from + "-stream.log"), command);
+        sender = from.host().spawn(Map.of(), fabric.logDirectory().resolve(from + "-stream.log"), command);
     }
 
     static Stalls between(FabricCluster fabric, FabricNode from, FabricNode to) {

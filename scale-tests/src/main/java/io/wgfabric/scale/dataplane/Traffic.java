@@ -114,7 +114,7 @@ final class Traffic {
      */
     Outcome during(
             String name, List<Pair> pairs, Pair tcpPair, Set<FabricNode> without, Function<Conversations, String> act) {
-        try (TcpStream tcp = TcpStream.between(tcpPair.one(), tcpPair.other(), fabric.logs());
+        try (TcpStream tcp = TcpStream.between(tcpPair.one(), tcpPair.other(), fabric.logDirectory());
                 Stalls stalls = Stalls.between(fabric, tcpPair.one(), tcpPair.other());
                 Conversations talk = Conversations.start(fabric, pairs, PERIOD)) {
             Overflows before = Overflows.of(fabric.nodes());
@@ -151,8 +151,10 @@ final class Traffic {
     static synchronized FabricCluster shared() {
         if (shared == null) {
             Packages.provide(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
-            shared = FabricCluster.of(3, 4).on(FabricCluster.Engine.NETNS).start();
-            shared.awaitMesh().require();
+            shared = FabricCluster.of(3, 4)
+                    .withEngine(FabricCluster.Engine.NETNS)
+                    .start();
+            shared.awaitMesh().requireComplete();
         }
         return shared;
     }

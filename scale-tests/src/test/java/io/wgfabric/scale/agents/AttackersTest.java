@@ -63,8 +63,8 @@ final class AttackersTest {
                 "rotation of a key",
                 "audit chain");
         try (FabricCluster managers = FabricCluster.of(3, 0)
-                .on(FabricCluster.Engine.PROCESS)
-                .java(Attack.jvm("256m"))
+                .withEngine(FabricCluster.Engine.PROCESS)
+                .withJvmOptions(Attack.jvm("256m"))
                 .start()) {
             // The first figures would be those of programs that have just started.
             measure(managers, "start");
@@ -96,7 +96,7 @@ final class AttackersTest {
 
     /** Measures how clients are served, and returns it as the table's last cells. */
     private static List<String> measure(FabricCluster managers, String attacker) {
-        ControlClient admin = managers.operator();
+        ControlClient admin = managers.adminClient();
         String token = managers.createToken(Role.PEER, 0).text();
         Histogram joins = new Histogram(3);
         List<JoinedNode> joined = new ArrayList<>();
@@ -105,20 +105,20 @@ final class AttackersTest {
             int number = i;
             time(
                     joins,
-                    () -> joined.add(
-                            JoinedNode.join(name, token, managers.apis(), JoinedNode.endpoints(number, 1_000), false)));
+                    () -> joined.add(JoinedNode.join(
+                            name, token, managers.apiAddresses(), JoinedNode.endpoints(number, 1_000), false)));
         }
         Histogram requests = new Histogram(3);
         int answered = 0;
         // All of them ask, since a node that asks more than 200 times at once has to wait.
         List<ControlClient> members = joined.stream()
-                .map(each -> new ControlClient(each.tls(), managers.apis(), null))
+                .map(each -> new ControlClient(each.tls(), managers.apiAddresses(), null))
                 .toList();
         for (int i = 0; i < REQUESTS; i++) {
             int who = i % JOINS;
             // A new connection has to get through the crowd.
             ControlClient client = i / JOINS % NEW_CONNECTION == 0
-                    ? new ControlClient(joined.get(who).tls(), managers.apis(), null)
+                    ? new ControlClient(joined.get(who).tls(), managers.apiAddresses(), null)
                     : members.get(who);
             try {
                 time(requests, () -> client.call("GET", "/v1/netmap", null, String.class));

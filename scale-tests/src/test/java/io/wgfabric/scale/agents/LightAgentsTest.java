@@ -63,10 +63,10 @@ final class LightAgentsTest {
         List<String> jvm = List.of(
                 "-XX:+UseSerialGC", "-Xmx" + System.getProperty("fabric.heap", "256m"), "-XX:+ExitOnOutOfMemoryError");
         try (FabricCluster managers = FabricCluster.of(3, 0)
-                        .on(FabricCluster.Engine.PROCESS)
-                        .java(jvm)
+                        .withEngine(FabricCluster.Engine.PROCESS)
+                        .withJvmOptions(jvm)
                         .start();
-                Fleet fleet = new Fleet(managers.apis(), report)) {
+                Fleet fleet = new Fleet(managers.apiAddresses(), report)) {
             heap(managers, "without agents");
             join(fleet, managers.createToken(Role.PEER, 0).text());
             Spent telling = tellChanges(fleet, managers);
@@ -117,7 +117,7 @@ final class LightAgentsTest {
 
     /** Tells changes through each manager in turn; the next one when all agents have heard of the last. */
     private Spent tellChanges(Fleet fleet, FabricCluster managers) throws IOException {
-        List<String> apis = managers.apis();
+        List<String> apis = managers.apiAddresses();
         Series acknowledged = report.series("change: acknowledged");
         Series heard = report.series("change: from asking to each agent");
         List<ProcessHandle> processes = processes(managers);
@@ -184,10 +184,10 @@ final class LightAgentsTest {
             report.event(NodeEvent.Kind.KILLED, "m" + (number + 1));
         }
         for (int number : killed) {
-            managers.managers().get(number).resume();
+            managers.managers().get(number).relaunch();
             report.event(NodeEvent.Kind.RESTARTED, "m" + (number + 1));
         }
-        List<String> apis = managers.apis();
+        List<String> apis = managers.apiAddresses();
         List<String> living = IntStream.range(0, MANAGERS)
                 .filter(number -> killed.size() == MANAGERS || !killed.contains(number))
                 .mapToObj(apis::get)
@@ -199,8 +199,8 @@ final class LightAgentsTest {
                 what + ": all have heard of a change", seconds(Duration.ofNanos(System.nanoTime() - start)), "s");
         report.fact(what, "streams opened", (double) fleet.counts().opened.sum() - opened, "");
         assertEquals(0, deaf, "agents that have not heard of a change");
-        managers.managers().forEach(FabricNode::awaitUp);
-        managers.awaitOneState();
+        managers.managers().forEach(FabricNode::awaitReady);
+        managers.awaitConsistentState();
     }
 
     private void count(Fleet fleet) {

@@ -68,12 +68,12 @@ final class SiegeTest {
     @Test
     void noMemberNoticesAndEveryDecisionIsKept() throws Exception {
         try (FabricCluster managers = FabricCluster.of(3, 0)
-                        .on(FabricCluster.Engine.PROCESS)
-                        .java(Attack.jvm(System.getProperty("fabric.heap", "256m")))
+                        .withEngine(FabricCluster.Engine.PROCESS)
+                        .withJvmOptions(Attack.jvm(System.getProperty("fabric.heap", "256m")))
                         .start();
-                Fleet fleet = new Fleet(managers.apis(), report)) {
+                Fleet fleet = new Fleet(managers.apiAddresses(), report)) {
             fleet.join(agents, managers.createToken(Role.PEER, 0).text(), 16, JOINED);
-            ControlClient admin = managers.operator();
+            ControlClient admin = managers.adminClient();
             long opened = fleet.counts().opened.sum();
             long lost = fleet.counts().lostBeats.sum();
             Attack.Force force = new Attack.Force(strangers, 1, true, true);
@@ -115,13 +115,13 @@ final class SiegeTest {
         Series acknowledged = report.series("a node moves: acknowledged");
         Series heard = report.series("a node moves: until each agent has heard of it");
         JoinedNode member = fleet.agents().get(0).membership();
-        ControlClient client = new ControlClient(member.tls(), managers.apis(), null);
+        ControlClient client = new ControlClient(member.tls(), managers.apiAddresses(), null);
         long next = System.nanoTime();
         while (System.nanoTime() < end) {
             // A node that asked without a pause would be made to wait.
             LockSupport.parkNanos(PAUSE_NANOS);
             ask(client, kept);
-            ask(new ControlClient(member.tls(), managers.apis(), null), fresh);
+            ask(new ControlClient(member.tls(), managers.apiAddresses(), null), fresh);
             if (System.nanoTime() >= next) {
                 next = System.nanoTime() + DECISION_NANOS;
                 String request = "decision-" + UUID.randomUUID();
@@ -134,7 +134,7 @@ final class SiegeTest {
                         request);
                 decided.recordSince(start);
                 decisions.add(request);
-                long asked = fleet.change(managers.apis(), acknowledged);
+                long asked = fleet.change(managers.apiAddresses(), acknowledged);
                 assertEquals(0, fleet.awaitAll(heard, asked, TOLD));
             }
         }

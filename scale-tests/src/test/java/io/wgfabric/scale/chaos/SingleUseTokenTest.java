@@ -53,8 +53,9 @@ class SingleUseTokenTest {
     private static final Pattern COUNTED = Pattern.compile("refused (\\d+) times: token-malformed");
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private final FabricCluster managers =
-            FabricCluster.of(MANAGERS, 0).on(FabricCluster.Engine.PROCESS).start();
+    private final FabricCluster managers = FabricCluster.of(MANAGERS, 0)
+            .withEngine(FabricCluster.Engine.PROCESS)
+            .start();
 
     @AfterEach
     void stop() {
@@ -69,13 +70,13 @@ class SingleUseTokenTest {
             race("round " + (round + 1) + " of " + ROUNDS, leader, KILL_AT[round % KILL_AT.length]);
             if (round + 1 < ROUNDS) {
                 leader.restart();
-                managers.awaitOneState();
+                managers.awaitConsistentState();
             }
         }
     }
 
     private void race(String round, FabricNode leader, int killAt) throws Exception {
-        JsonNode token = managers.rest().decide("POST", "/v1/tokens", Map.of("role", "peer", "uses", 1));
+        JsonNode token = managers.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer", "uses", 1));
         int nodesBefore = nodes();
         long auditedBefore = audited(false);
         long refusedBefore = audited(true);
@@ -110,8 +111,8 @@ class SingleUseTokenTest {
                         .count(),
                 round);
         assertEquals(nodesBefore + 1, nodes(), round);
-        JsonNode row =
-                managers.rest().decide("GET", "/v1/tokens/" + token.path("id").asString(""), null);
+        JsonNode row = managers.restClient()
+                .sendWithRetry("GET", "/v1/tokens/" + token.path("id").asString(""), null);
         assertEquals(1, row.path("used").asInt(), round);
         assertEquals(
                 winners, row.path("nodes").valueStream().map(JsonNode::asString).toList(), round);
@@ -133,7 +134,7 @@ class SingleUseTokenTest {
     private static ControlClient client(FabricNode manager, JoinToken token) {
         return new ControlClient(
                 TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
-                List.of(manager.api()),
+                List.of(manager.apiAddress()),
                 null);
     }
 
@@ -192,8 +193,8 @@ class SingleUseTokenTest {
         long next = after;
         JsonNode items;
         do {
-            JsonNode page =
-                    managers.rest().decide("GET", "/v1/audit?limit=500&nodes=" + nodes + "&after=" + next, null);
+            JsonNode page = managers.restClient()
+                    .sendWithRetry("GET", "/v1/audit?limit=500&nodes=" + nodes + "&after=" + next, null);
             items = page.path("items");
             items.forEach(entries::add);
             next = page.path("next").asLong();
@@ -203,15 +204,15 @@ class SingleUseTokenTest {
 
     /** Returns the number of the newest audit entry. */
     private long audited(boolean nodes) {
-        return managers.rest()
-                .decide("GET", "/v1/audit?limit=1&nodes=" + nodes, null)
+        return managers.restClient()
+                .sendWithRetry("GET", "/v1/audit?limit=1&nodes=" + nodes, null)
                 .path("next")
                 .asLong();
     }
 
     private int nodes() {
-        return managers.rest()
-                .decide("GET", "/v1/status", null)
+        return managers.restClient()
+                .sendWithRetry("GET", "/v1/status", null)
                 .path("nodes")
                 .path("total")
                 .asInt();

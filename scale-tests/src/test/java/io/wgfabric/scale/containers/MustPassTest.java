@@ -34,15 +34,15 @@ final class MustPassTest {
     static final int MANAGERS = Integer.getInteger("fabric.managers", 3);
     static final int PEERS = Integer.getInteger("fabric.peers", 10);
 
-    private final FabricCluster fabric = plan(PEERS).open();
+    private final FabricCluster fabric = plan(PEERS).startEmpty();
     private final Story story = new Story(fabric);
 
     /** Returns the settings of all suites in containers; skips the suite where there can be none. */
-    static FabricCluster.Plan plan(int peers) {
-        FabricCluster.assumePossible();
+    static FabricCluster.Builder plan(int peers) {
+        FabricCluster.assumeDockerAvailable();
         return FabricCluster.of(MANAGERS, peers)
-                .privilege(Privilege.parse(System.getProperty("fabric.privilege", "net-admin")))
-                .progress(System.out::println);
+                .withPrivilege(Privilege.parse(System.getProperty("fabric.privilege", "net-admin")))
+                .withProgressListener(System.out::println);
     }
 
     @AfterEach
@@ -53,9 +53,9 @@ final class MustPassTest {
     @AfterAll
     void remove() {
         fabric.close();
-        assertEquals(List.of(), fabric.leftovers());
+        assertEquals(List.of(), fabric.leakedResources());
         assertTrue(
-                Trees.read(fabric.logs().resolve("p3.log"), 0).contains("has no uses left"),
+                Trees.read(fabric.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
                 "a refused peer's log stays");
     }
 

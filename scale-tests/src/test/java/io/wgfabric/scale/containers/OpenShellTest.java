@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OpenShellTest {
 
-    private final FabricCluster fabric = MustPassTest.plan(0).open();
+    private final FabricCluster fabric = MustPassTest.plan(0).startEmpty();
     private final FabricNode node = fabric.addManager();
 
     @AfterAll

@@ -50,7 +50,7 @@ final class Rest {
     }
 
     private static Map<FabricNode, Look> look(FabricCluster fabric) {
-        return fabric.onAll(node -> new Look(System.nanoTime(), node.processes()));
+        return fabric.mapNodes(node -> new Look(System.nanoTime(), node.processUsage()));
     }
 
     private void add(FabricNode node, Look first, Look last) {

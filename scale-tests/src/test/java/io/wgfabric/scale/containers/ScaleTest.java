@@ -10,9 +10,9 @@ import io.wgfabric.scale.report.ReachMatrix;
 import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinTimes;
+import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.Reachability;
+import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.lab.Story;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
@@ -75,7 +75,7 @@ final class ScaleTest {
     @AfterAll
     void remove() throws IOException {
         fabric.close();
-        System.out.println("report: " + report.write(FOLDER) + ", logs of all nodes: " + fabric.logs());
+        System.out.println("report: " + report.write(FOLDER) + ", logs of all nodes: " + fabric.logDirectory());
     }
 
     @Test
@@ -84,7 +84,7 @@ final class ScaleTest {
         Duration start = report.elapsed();
         List<FabricNode> peers = fabric.addPeers(PEERS);
         Duration joined = report.elapsed();
-        Reachability mesh = assertAllReached("once all have joined", MANAGERS + PEERS);
+        MeshReachability mesh = assertAllReached("once all have joined", MANAGERS + PEERS);
         Duration meshed = report.elapsed();
         peers.forEach(peer -> record("join", peer));
         report.headline("peers", PEERS, "");
@@ -92,13 +92,13 @@ final class ScaleTest {
         report.headline("joins a second", PEERS / seconds(joined.minus(start)), "/s");
         report.headline("first manager's start to the full mesh", seconds(meshed), "s");
         report.fact("times", "peers joined", seconds(joined.minus(start)), "s");
-        report.fact("times", "all pairs asked after that", seconds(mesh.took()), "s");
+        report.fact("times", "all pairs asked after that", seconds(mesh.elapsed()), "s");
     }
 
     /** Records the times that a peer took by its own clock, under this kind, and when they were in the run. */
     private void record(String kind, FabricNode peer) {
-        JoinTimes times = peer.joinTimes();
-        Duration start = Duration.between(began, peer.started());
+        JoinTimings times = peer.joinTimings();
+        Duration start = Duration.between(began, peer.startTime());
         step(kind + ": process start → certificate", NodeEvent.Kind.JOINED, peer, start, times.admitted());
         step(
                 kind + ": process start → first handshake",
@@ -106,7 +106,7 @@ final class ScaleTest {
                 peer,
                 start,
                 times.handshake());
-        step(kind + ": process start → first ping", NodeEvent.Kind.FIRST_PING, peer, start, times.ping());
+        step(kind + ": process start → first ping", NodeEvent.Kind.FIRST_PING, peer, start, times.firstPing());
         report.event(start, NodeEvent.Kind.STARTED, peer.name());
     }
 
@@ -115,8 +115,8 @@ final class ScaleTest {
         report.event(start.plus(took), kind, peer.name());
     }
 
-    private Reachability assertAllReached(String when, int nodes) {
-        Reachability mesh = fabric.awaitMesh();
+    private MeshReachability assertAllReached(String when, int nodes) {
+        MeshReachability mesh = fabric.awaitMesh();
         List<String> names = List.copyOf(mesh.nodes().keySet());
         ReachMatrix.Builder matrix = ReachMatrix.of(names);
         for (String from : names) {
@@ -127,7 +127,7 @@ final class ScaleTest {
             }
         }
         report.reach(when, matrix.build());
-        assertTrue(mesh.require().hasUniqueAddresses(), mesh.nodes()::toString);
+        assertTrue(mesh.requireComplete().hasUniqueAddresses(), mesh.nodes()::toString);
         assertEquals(nodes, names.size());
         return mesh;
     }
@@ -165,12 +165,12 @@ final class ScaleTest {
             restart(leader);
         }
         Duration back =
-                assertAllReached("after its return", MANAGERS + PEERS + LATE).took();
+                assertAllReached("after its return", MANAGERS + PEERS + LATE).elapsed();
         report.fact("times", "all pairs after its return", seconds(back), "s");
-        System.out.println("all managers: " + fabric.awaitOneState());
+        System.out.println("all managers: " + fabric.awaitConsistentState());
         for (int more = 1; more < REPEATS; more++) {
             restart(killLeader());
-            System.out.println("all managers: " + fabric.awaitOneState());
+            System.out.println("all managers: " + fabric.awaitConsistentState());
         }
     }
 
@@ -196,14 +196,14 @@ final class ScaleTest {
     @Order(4)
     void everybodyHearsOfANewPeer() {
         for (int number = 0; number < REPEATS; number++) {
-            List<FabricNode> others = fabric.running();
+            List<FabricNode> others = fabric.runningNodes();
             FabricNode peer = fabric.addPeer(fabric.createToken(Role.PEER, 1), others);
-            JoinTimes times = peer.joinTimes();
-            assertEquals(others.size(), times.answers().size());
+            JoinTimings times = peer.joinTimings();
+            assertEquals(others.size(), times.firstReplies().size());
             record("single join", peer);
             report.series("single join: process start → every other node answers")
-                    .record(Collections.max(times.answers().values()));
-            times.answers()
+                    .record(Collections.max(times.firstReplies().values()));
+            times.firstReplies()
                     .values()
                     .forEach(answer -> report.series("fan-out: certificate → a node answers")
                             .record(answer.minus(times.admitted())));
@@ -219,7 +219,7 @@ final class ScaleTest {
                 flow.awaitAnswers(1);
                 long start = System.nanoTime();
                 report.event(NodeEvent.Kind.ROTATED, rotated.name());
-                fabric.rotate(rotated);
+                fabric.rotateKeys(rotated);
                 report.series("rotation: asked → all have both new keys").recordSince(start);
                 assertEquals(0, flow.during(() -> {}).lost(), "across the rotation");
             }
@@ -230,14 +230,14 @@ final class ScaleTest {
     @Order(6)
     void aRevokedTokenAdmitsNobody() {
         JoinToken token = fabric.createToken(Role.PEER, 5);
-        List<String> members = fabric.ask("node", "list").findValuesAsString("id");
-        JsonNode revoked = fabric.ask("token", "revoke", token.id());
+        List<String> members = fabric.runCliJson("node", "list").findValuesAsString("id");
+        JsonNode revoked = fabric.runCliJson("token", "revoke", token.id());
         report.event(NodeEvent.Kind.REVOKED, "a token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException refused = assertThrows(LabException.class, () -> fabric.addPeer(token));
         assertTrue(refused.line().contains("was revoked"), refused.line());
-        assertEquals(members, fabric.ask("node", "list").findValuesAsString("id"));
-        assertAllReached("at the end", fabric.running().size());
+        assertEquals(members, fabric.runCliJson("node", "list").findValuesAsString("id"));
+        assertAllReached("at the end", fabric.runningNodes().size());
     }
 
     private static double seconds(Duration duration) {

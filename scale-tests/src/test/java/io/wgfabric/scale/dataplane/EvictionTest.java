@@ -51,8 +51,9 @@ final class EvictionTest {
     /** The time that an operator may expect, even on a machine that is busy with all of the nodes. */
     private static final Duration TARGET = Duration.ofSeconds(5);
 
-    private final FabricCluster fabric =
-            FabricCluster.of(1, NODES - 1).on(FabricCluster.Engine.NETNS).start();
+    private final FabricCluster fabric = FabricCluster.of(1, NODES - 1)
+            .withEngine(FabricCluster.Engine.NETNS)
+            .start();
     private final List<Double> quarantined = new ArrayList<>();
     private final List<Double> removed = new ArrayList<>();
 
@@ -112,19 +113,21 @@ final class EvictionTest {
     @Test
     @Order(1)
     void quarantineTakesTheKeyOffEveryInterfaceAndReleaseBringsItBack() {
-        fabric.awaitMesh().require();
-        assertFalse(fabric.rest().look("/v1/status").isMissingNode(), "the client is connected before it is timed");
+        fabric.awaitMesh().requireComplete();
+        assertFalse(
+                fabric.restClient().get("/v1/status").isMissingNode(), "the client is connected before it is timed");
         FabricNode node = lastPeer();
-        Set<String> keys = fabric.keys(node);
+        Set<String> keys = fabric.publicKeys(node);
         List<Duration> back = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             quarantined.addAll(untilGone(
                     others(Set.of(node)),
                     keys,
-                    () -> fabric.rest().decide("POST", path(node) + "/quarantine", Map.of("reason", "proof"))));
+                    () -> fabric.restClient()
+                            .sendWithRetry("POST", path(node) + "/quarantine", Map.of("reason", "proof"))));
             Await.until("its own interface goes", () -> !Interfaces.any(node));
-            fabric.rest().decide("POST", path(node) + "/release", null);
-            back.add(fabric.awaitMesh().require().took());
+            fabric.restClient().sendWithRetry("POST", path(node) + "/release", null);
+            back.add(fabric.awaitMesh().requireComplete().elapsed());
         }
         Traffic.report(
                 "quarantine", figures(quarantined) + "\nall pairs up again after its release: " + Times.text(back));
@@ -143,10 +146,10 @@ final class EvictionTest {
             FabricNode node = round == 0 ? lastPeer() : rejoin();
             removed.addAll(untilGone(
                     others(Set.of(node)),
-                    fabric.keys(node),
-                    () -> fabric.rest().decide("DELETE", path(node) + "?reason=sold", null)));
+                    fabric.publicKeys(node),
+                    () -> fabric.restClient().sendWithRetry("DELETE", path(node) + "?reason=sold", null)));
             Await.until("its agent ends", () -> !node.isRunning());
-            List<String> words = node.lastWords(2);
+            List<String> words = node.tailOutput(2);
             assertFalse(Interfaces.any(node), "it keeps an interface");
             assertTrue(String.join("\n", words).contains("sold"), () -> "it does not say why: " + words);
             table.row(node.name(), words.get(words.size() - 1));
@@ -158,7 +161,7 @@ final class EvictionTest {
     /** Adds a peer in the place of one that went. */
     private FabricNode rejoin() {
         FabricNode node = fabric.addPeer(fabric.createToken(Role.PEER, 1));
-        fabric.awaitMesh().require();
+        fabric.awaitMesh().requireComplete();
         return node;
     }
 
@@ -170,13 +173,14 @@ final class EvictionTest {
         for (int round = 0; round < Math.max(1, ROUNDS / 3); round++) {
             JoinToken token = fabric.createToken(Role.PEER, 2);
             Set<FabricNode> joined = Set.copyOf(fabric.addPeers(2, token));
-            fabric.awaitMesh().require();
-            Set<String> keys = new TreeSet<>(
-                    joined.stream().flatMap(node -> fabric.keys(node).stream()).collect(Collectors.toSet()));
-            seconds.addAll(
-                    untilGone(others(joined), keys, () -> fabric.ask("token", "revoke", token.id(), "--cascade")));
+            fabric.awaitMesh().requireComplete();
+            Set<String> keys = new TreeSet<>(joined.stream()
+                    .flatMap(node -> fabric.publicKeys(node).stream())
+                    .collect(Collectors.toSet()));
+            seconds.addAll(untilGone(
+                    others(joined), keys, () -> fabric.runCliJson("token", "revoke", token.id(), "--cascade")));
             joined.forEach(node -> Await.until("its interface goes", () -> !Interfaces.any(node)));
-            joined.forEach(node -> fabric.rest().decide("DELETE", path(node), null));
+            joined.forEach(node -> fabric.restClient().sendWithRetry("DELETE", path(node), null));
             joined.forEach(node -> Await.until("its agent ends", () -> !node.isRunning()));
         }
         Traffic.report("token revoke --cascade of two nodes, with the start of the command", figures(seconds));

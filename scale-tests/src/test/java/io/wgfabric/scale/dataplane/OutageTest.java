@@ -47,7 +47,7 @@ final class OutageTest {
         FabricNode rebuilt = fabric.node("p3");
         // This node is removed after fifteen seconds of silence, which is less than any outage.
         FabricNode ephemeral = fabric.addPeer(fabric.createToken(Role.PEER, 1, "--ephemeral", "--grace", "15s"));
-        fabric.awaitMesh().require();
+        fabric.awaitMesh().requireComplete();
         int nodes = list().size();
         try (Conversations talk = Conversations.start(fabric, Pair.all(fabric.nodes()), PERIOD)) {
             talk.awaitAll(direction -> true, Await.LIMIT);
@@ -129,8 +129,8 @@ final class OutageTest {
     }
 
     private List<JsonNode> list() {
-        return fabric.rest()
-                .decide("GET", "/v1/nodes", null)
+        return fabric.restClient()
+                .sendWithRetry("GET", "/v1/nodes", null)
                 .path("items")
                 .valueStream()
                 .toList();

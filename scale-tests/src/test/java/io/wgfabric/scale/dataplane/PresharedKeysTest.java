@@ -35,14 +35,14 @@ final class PresharedKeysTest {
 
     private Duration set(String state) {
         long start = System.nanoTime();
-        fabric.ask("mesh", "set", "--pre-shared-keys", state);
+        fabric.runCliJson("mesh", "set", "--pre-shared-keys", state);
         Await.until("all nodes have keys for it", Await.LIMIT, this::isDone);
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
     /** Returns whether no node is left to be rotated; no answer, as from a manager that is busy, counts as no. */
     private boolean isDone() {
-        return fabric.rest().look("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+        return fabric.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
                 && fabric.nodes().stream().allMatch(rotations::isAtRest);
     }
 
@@ -50,7 +50,7 @@ final class PresharedKeysTest {
     private Map<String, String> presharedKeys() {
         Map<String, String> names = new HashMap<>();
         for (FabricNode node : fabric.nodes()) {
-            names.put(node.key(), node.name());
+            names.put(node.publicKey(), node.name());
         }
         Map<String, String> keys = new TreeMap<>();
         for (FabricNode node : fabric.nodes()) {

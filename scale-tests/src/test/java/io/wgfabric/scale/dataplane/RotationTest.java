@@ -79,13 +79,13 @@ final class RotationTest {
         // The age is of all nodes: each of the seven gets new keys again and again, one after the other.
         assertFlawless(talking("unattended, of all seven nodes", Set.of(), talk -> {
             List<Duration> took = new ArrayList<>();
-            fabric.ask("mesh", "set", "--rotate-every", "10s");
+            fabric.runCliJson("mesh", "set", "--rotate-every", "10s");
             try {
                 for (int round = 0; round < ROTATIONS; round++) {
                     took.add(rotations.awaitNewKeys(fabric.nodes()));
                 }
             } finally {
-                fabric.ask("mesh", "set", "--rotate-every", "never");
+                fabric.runCliJson("mesh", "set", "--rotate-every", "never");
             }
             Await.until("all are at rest", () -> fabric.nodes().stream().allMatch(rotations::isAtRest));
             return "all seven had new keys, begun and ended unasked, after " + Times.text(took);
@@ -133,12 +133,12 @@ final class RotationTest {
     void aPeerThatIsAwayCostsTheOthersNothingAndCatchesUp() {
         FabricNode away = peer(4);
         assertFlawless(talking("p4 has its cable pulled", Set.of(away), talk -> {
-            away.cut();
+            away.disconnect();
             List<Duration> took;
             try {
                 took = rotations.byHand(peer(1), 1);
             } finally {
-                away.heal();
+                away.reconnect();
             }
             Duration back = talk.awaitAll(direction -> true, Await.LIMIT);
             return "rotation: " + Times.text(took) + "; all pairs of p4 up after its return: " + Times.text(back);
@@ -204,7 +204,7 @@ final class RotationTest {
                 peer(1).restart();
                 Duration over = Await.until("the rotation ends", () -> isSettled(peer(1)));
                 boolean turned =
-                        fabric.keys(peer(1)).stream().noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
+                        fabric.publicKeys(peer(1)).stream().noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
                 Duration talked = talk.awaitAll(direction -> true, Duration.ofSeconds(10));
                 told.append("killed after ")
                         .append(millis)

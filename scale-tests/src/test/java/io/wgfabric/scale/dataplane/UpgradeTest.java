@@ -8,7 +8,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.PingCount;
@@ -58,24 +58,24 @@ final class UpgradeTest {
         Path old = unpack("old/fabric_" + OLD + "_all.deb", "fabric");
         Path next = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "wgfabric");
         try (FabricCluster started =
-                FabricCluster.of(3, 10).routed().launcher(old).start()) {
+                FabricCluster.of(3, 10).withRoutedNetwork().withLauncher(old).start()) {
             fabric = started;
-            fabric.awaitMesh().require();
+            fabric.awaitMesh().requireComplete();
             List<FabricNode> managers = fabric.managers();
             FabricNode first = managers.get(0);
             measure("one manager up and back", fabric.peers(), () -> {
                 FabricNode tried = managers.get(2);
                 replaceAndAwaitOthers(tried, next);
-                fabric.ask("node", "remove", tried.name());
+                fabric.runCliJson("node", "remove", tried.name());
                 wipe(tried, old);
                 join(tried);
             });
 
             Path backup = folder.resolve("before.backup");
-            first.fabric("backup", backup);
+            first.runCli("backup", backup);
             Path key = folder.resolve("sealing.key");
-            first.require("cp", first.local().data().resolve("sealing.key").toString(), key.toString());
-            int level = fabric.ask("status").path("level").asInt();
+            first.runChecked("cp", first.local().data().resolve("sealing.key").toString(), key.toString());
+            int level = fabric.runCliJson("status").path("level").asInt();
             measure("all up", fabric.peers(), () -> {
                 replaceAndAwaitOthers(first, next);
                 fabric.nodes().stream().skip(1).forEach(node -> replace(node, next));
@@ -83,29 +83,29 @@ final class UpgradeTest {
             });
             // The backup has the old keys of this peer, so it is cut off until it has rotated once more.
             FabricNode rotated = fabric.peers().get(0);
-            fabric.rotate(rotated);
-            fabric.awaitMesh().require();
+            fabric.rotateKeys(rotated);
+            fabric.awaitMesh().requireComplete();
             List<FabricNode> others = fabric.peers().subList(1, fabric.peers().size());
-            Flow cutOff = rotated.echo(others.get(0).v4(), PING);
+            Flow cutOff = rotated.startPing(others.get(0).v4(), PING);
             measure("all back, by the backup", others, () -> {
                 fabric.peers().forEach(node -> replace(node, old));
                 restore(managers, old, backup, key);
                 awaitAll(OLD, level);
             });
-            fabric.awaitMesh().require();
+            fabric.awaitMesh().requireComplete();
             System.out.println("the peer that was rotated after the backup: " + cutOff.stop());
         }
     }
 
     private static void begin(FabricNode node, Path command) {
         stop(node);
-        node.local().install(Jvm.launcher(command.toString(), List.of()));
-        node.resume();
+        node.local().install(JvmCommands.launcher(command.toString(), List.of()));
+        node.relaunch();
     }
 
     private static void replace(FabricNode node, Path command) {
         begin(node, command);
-        node.awaitUp();
+        node.awaitReady();
     }
 
     /** Managers of 0.1.0 connect by another protocol, so the first new one serves only once there is a second. */
@@ -123,42 +123,42 @@ final class UpgradeTest {
 
     private static void wipe(FabricNode manager, Path command) {
         stop(manager);
-        manager.fabric("server", "erase", "--yes");
+        manager.runCli("server", "erase", "--yes");
         manager.wipe();
-        manager.local().install(Jvm.launcher(command.toString(), List.of()));
+        manager.local().install(JvmCommands.launcher(command.toString(), List.of()));
     }
 
     private void join(FabricNode manager) {
-        manager.begin(fabric.createToken(Role.MGMT, 1));
-        manager.awaitUp();
+        manager.launch(fabric.createToken(Role.MGMT, 1));
+        manager.awaitReady();
     }
 
     private void restore(List<FabricNode> managers, Path old, Path backup, Path key) {
         managers.forEach(manager -> wipe(manager, old));
         FabricNode first = managers.get(0);
-        first.fabric("restore", backup, "--backup-key", key, "--name", first.name(), "--advertise", first.address());
+        first.runCli("restore", backup, "--backup-key", key, "--name", first.name(), "--advertise", first.address());
         first.restart();
         managers.stream().skip(1).forEach(this::join);
     }
 
     private void awaitAll(String version, int level) {
         Await.until("all nodes are online with version " + version, () -> {
-            long good = fabric.rest()
-                    .look("/v1/nodes")
+            long good = fabric.restClient()
+                    .get("/v1/nodes")
                     .path("items")
                     .valueStream()
                     .filter(node -> node.path("status").asString().equals("online")
                             && node.path("version").asString("").equals(version))
                     .count();
             return good == fabric.nodes().size()
-                    && fabric.rest().look("/v1/status").path("level").asInt() == level;
+                    && fabric.restClient().get("/v1/status").path("level").asInt() == level;
         });
     }
 
     private void measure(String what, List<FabricNode> peers, Runnable change) {
         Flow pings = IntStream.range(0, peers.size())
-                .mapToObj(at ->
-                        peers.get(at).echo(peers.get((at + 1) % peers.size()).v4(), PING))
+                .mapToObj(at -> peers.get(at)
+                        .startPing(peers.get((at + 1) % peers.size()).v4(), PING))
                 .reduce(Flow::and)
                 .orElseThrow();
         AtomicBoolean over = new AtomicBoolean();
@@ -180,7 +180,7 @@ final class UpgradeTest {
     private Duration longestGap(AtomicBoolean over) {
         List<Duration> times = new ArrayList<>();
         while (!over.get()) {
-            times.add(Times.of(() -> fabric.rest().decide("POST", "/v1/tokens", Map.of("role", "peer"))));
+            times.add(Times.of(() -> fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))));
             Await.pass(DECISION);
         }
         return Times.worst(times);

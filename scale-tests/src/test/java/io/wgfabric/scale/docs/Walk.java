@@ -3,7 +3,7 @@ package io.wgfabric.scale.docs;
 import io.wgfabric.api.Address;
 import io.wgfabric.scale.docs.Keyboard.Printed;
 import io.wgfabric.scale.docs.Transcript.Entry;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.netns.LabHost;
@@ -69,7 +69,7 @@ final class Walk implements AutoCloseable {
         Path site = network.folder().resolve("site");
         Path bin = Files.createDirectories(site.resolve("bin"));
         Files.createDirectories(site.resolve("desk"));
-        List<String> program = new ArrayList<>(Jvm.fabric(Jvm.QUICK));
+        List<String> program = new ArrayList<>(JvmCommands.fabric(JvmCommands.FAST_STARTUP));
         String main = program.remove(program.size() - 1);
         Path fabric = Files.writeString(
                 bin.resolve("fabric"),

@@ -22,14 +22,14 @@ abstract class AddressTest extends LabTest {
 
     private static final String NAME = "managers.example";
 
-    private final FabricNode manager = fabric.prepare(Role.MGMT);
+    private final FabricNode manager = fabric.createNode(Role.MGMT);
     private final List<LabHost> hosts = List.of(manager.host(), host("a"), host("b"));
     private final boolean named;
     private int moves;
 
     AddressTest(boolean named) {
         super(
-                FabricCluster.of(1, 2).routed().open(),
+                FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(),
                 "moves",
                 "by name",
                 "all pairs, worst",
@@ -37,8 +37,8 @@ abstract class AddressTest extends LabTest {
                 "worst");
         this.named = named;
         hosts.forEach(host -> host.setName(NAME, manager.address()));
-        manager.begin(null, "--advertise", named ? NAME : manager.address().toString());
-        manager.awaitUp();
+        manager.launch(null, "--advertise", named ? NAME : manager.address().toString());
+        manager.awaitReady();
         hosts.stream().skip(1).forEach(fabric::addPeer);
         countInClear(network.wire(), manager);
     }
@@ -52,7 +52,7 @@ abstract class AddressTest extends LabTest {
             network.move(fabric.node(moved).host(), Address.parse("203.0.113." + ++moves));
             hosts.forEach(host -> host.setName(NAME, manager.address()));
             long start = System.nanoTime();
-            pairs.add(fabric.awaitMesh().require().took());
+            pairs.add(fabric.awaitMesh().requireComplete().elapsed());
             assertTrue(hearManagers(fabric.nodes()));
             control.add(Times.since(start));
         }

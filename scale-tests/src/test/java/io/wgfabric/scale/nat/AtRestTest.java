@@ -37,8 +37,8 @@ final class AtRestTest extends LabTest {
     /** Returns the number of heartbeats that all managers have taken. */
     private double heartbeats() {
         return fabric.managers().stream()
-                .flatMap(manager -> fabric.rest()
-                        .ask(manager, "GET", "/metrics", "-", null)
+                .flatMap(manager -> fabric.restClient()
+                        .send(manager, "GET", "/metrics", "-", null)
                         .body()
                         .lines())
                 .filter(line -> line.startsWith("fabric_http_requests_seconds_count") && line.contains("/v1/heartbeat"))
@@ -51,7 +51,7 @@ final class AtRestTest extends LabTest {
         Set<String> names = new TreeSet<>();
         for (FabricNode manager : managers) {
             for (JsonNode row :
-                    fabric.rest().look(manager, "/v1/nodes").orElseThrow().path("items")) {
+                    fabric.restClient().get(manager, "/v1/nodes").orElseThrow().path("items")) {
                 if (status.test(row.path("status").asString())) {
                     names.add(row.path("name").asString());
                 }
@@ -89,7 +89,7 @@ final class AtRestTest extends LabTest {
     void aPulledCableAndAFrozenAgentAreReportedOffline() {
         FabricNode pulled = peers.get(0);
         FabricNode frozen = peers.get(1);
-        pulled.cut();
+        pulled.disconnect();
         frozen.pause();
         long began = System.nanoTime();
         for (FabricNode manager : fabric.managers()) {
@@ -98,7 +98,7 @@ final class AtRestTest extends LabTest {
                     () -> named(List.of(manager), "offline"::equals).equals(Set.of("p1", "p2")));
         }
         Duration shown = Times.since(began);
-        pulled.heal();
+        pulled.reconnect();
         frozen.unpause();
         table.row("a pulled cable and a frozen agent show after", shown);
         latencyTarget("failed nodes are reported offline", 15, shown);
@@ -110,8 +110,8 @@ final class AtRestTest extends LabTest {
     void aPeerThatSomebodyRemovesIsBackSoonAfterItIsNeeded() {
         FabricNode one = peers.get(2);
         FabricNode other = peers.get(3);
-        one.require("wg", "set", FabricNode.INTERFACE, "peer", other.key(), "remove");
-        try (Flow unanswered = one.echo(other.v4(), Duration.ofSeconds(1))) {
+        one.runChecked("wg", "set", FabricNode.INTERFACE, "peer", other.publicKey(), "remove");
+        try (Flow unanswered = one.startPing(other.v4(), Duration.ofSeconds(1))) {
             Duration back = await("the entry is back", () -> one.isDirect(other));
             table.row("an entry that was removed is back after", back);
             latencyTarget("a deleted peer entry is restored", 7, back);
@@ -125,7 +125,7 @@ final class AtRestTest extends LabTest {
         // The peers listen to the manager at which they joined.
         FabricNode gone = fabric.managers().get(0);
         List<FabricNode> others = fabric.managers().subList(1, 3);
-        gone.cut();
+        gone.disconnect();
         Set<String> offline = new TreeSet<>();
         assertFalse(
                 Await.holds(PresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {

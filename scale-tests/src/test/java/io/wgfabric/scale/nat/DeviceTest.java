@@ -34,10 +34,10 @@ final class DeviceTest extends LabTest {
         host.unpack("libc-bin");
         host.sh("echo nameserver $1 >/etc/resolv.conf", PUBLIC);
         gateway = fabric.addPeer(host);
-        gateway.fabric("peer", "offer", "hub,0.0.0.0/0,::/0");
+        gateway.runCli("peer", "offer", "hub,0.0.0.0/0,::/0");
         approve(gateway, "0.0.0.0/0,::/0");
-        fabric.ask("node", "hub", "gw");
-        fabric.ask("device", "gateways", "gw");
+        fabric.runCliJson("node", "hub", "gw");
+        fabric.runCliJson("device", "gateways", "gw");
         route(db, "10.3.1.0/24");
         phone.unpack("openresolv");
         wgQuick(phone, deviceFile(phone, "phone.conf", "--tag", "staff"));
@@ -66,9 +66,12 @@ final class DeviceTest extends LabTest {
         db.host().sh("ping -c 1 phone");
         await(
                 "it is listed",
-                () -> fabric.ask("device", "list").at("/0/device/sentBytes").asLong() > 0);
-        System.out.println(fabric.manager().fabric("device", "list"));
-        assertTrue(gateway.fabric("doctor").contains("wgf0d has 51822/udp"));
+                () -> fabric.runCliJson("device", "list")
+                                .at("/0/device/sentBytes")
+                                .asLong()
+                        > 0);
+        System.out.println(fabric.manager().runCli("device", "list"));
+        assertTrue(gateway.runCli("doctor").contains("wgf0d has 51822/udp"));
     }
 
     @Order(2)
@@ -91,7 +94,7 @@ final class DeviceTest extends LabTest {
         LabHost till = network.addBehind(router, "till", "10.7.1.2");
         wgQuick(router, deviceFile(router, "shop.conf", "--route", "10.7.1.0/24"));
         for (String topology : List.of("mesh", "hub")) {
-            fabric.ask("mesh", "set", "--topology", topology);
+            fabric.runCliJson("mesh", "set", "--topology", topology);
             assertTrue(hearManagers(List.of(db, gateway)));
             db.machine().awaitAnswer(till.address());
             till.awaitAnswer(db.v4());
@@ -108,7 +111,7 @@ final class DeviceTest extends LabTest {
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}
                   - {from: ["node:db"], to: ["tag:staff"], ports: [tcp/22]}
                 """);
-        fabric.ask("policy", "set", policy.toString());
+        fabric.runCliJson("policy", "set", policy.toString());
         await(
                 "the gateway and the node filter",
                 () -> !db.host().isRefused(own, PORT) && !phone.isRefused(db.v4(), 22));
@@ -136,7 +139,7 @@ final class DeviceTest extends LabTest {
     @Order(6)
     @Test
     void quarantineAndExpiryCutADeviceOff() {
-        fabric.ask("node", "quarantine", "phone", "--reason", "lost");
+        fabric.runCliJson("node", "quarantine", "phone", "--reason", "lost");
         table.row(
                 "a phone is quarantined",
                 await("it is cut off", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
@@ -145,18 +148,20 @@ final class DeviceTest extends LabTest {
         table.row("a new device has an answer", guest.awaitAnswer(db.v4()));
         await("it has expired", () -> !guest.reaches(db.v4()));
         assertEquals(
-                "expired", fabric.ask("node", "show", "guest").path("cause").asString());
+                "expired",
+                fabric.runCliJson("node", "show", "guest").path("cause").asString());
     }
 
     @Order(7)
     @Test
     void aGatewayTakesANewKey_andLeavesNothingBehind() {
-        String key =
-                fabric.ask("device", "gateways", "--new-key").at("/shared/key").asString();
+        String key = fabric.runCliJson("device", "gateways", "--new-key")
+                .at("/shared/key")
+                .asString();
         await(
                 "it has the key",
                 () -> gateway.run("wg", "show", "wgf0d", "public-key").out().contains(key));
-        gateway.fabric("peer", "leave");
+        gateway.runCli("peer", "leave");
         gateway.machine().awaitEnd();
         assertEquals("", gateway.host().sh("(ip link; ip rule; nft list tables) | grep -E 'wgf|518' || :"));
     }

@@ -48,11 +48,11 @@ final class DirectWayTest extends LabTest {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode end = round % 2 == 0 ? a : b;
             boolean incoming = round / 2 % 2 == 0;
-            Flow talk = a.echo(b.v4(), INTERVAL);
+            Flow talk = a.startPing(b.v4(), INTERVAL);
             talk.awaitAnswers(TALK);
             cut(end, incoming);
             talk.awaitAnswers(10);
-            Flow back = a.echo(b.v4(), INTERVAL);
+            Flow back = a.startPing(b.v4(), INTERVAL);
             silences.add(talk.stop().longest());
             Duration took = mend(end);
             back.awaitAnswers(30);

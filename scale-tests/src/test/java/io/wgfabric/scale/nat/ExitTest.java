@@ -89,8 +89,8 @@ final class ExitTest extends LabTest {
     }
 
     private boolean is(FabricNode node, String status) {
-        return fabric.rest()
-                .look("/v1/nodes/" + node)
+        return fabric.restClient()
+                .get("/v1/nodes/" + node)
                 .path("status")
                 .asString("")
                 .equals(status);
@@ -98,7 +98,7 @@ final class ExitTest extends LabTest {
 
     /** Chooses the exit node. The command returns when the own way is closed, so counting begins there. */
     private Duration choose() {
-        peer.fabric("peer", "exit", exit);
+        peer.runCli("peer", "exit", exit);
         mark = host.counted("lab-leak");
         return awaitOpen();
     }
@@ -121,7 +121,7 @@ final class ExitTest extends LabTest {
     @Order(2)
     @Test
     void keysRotateWithoutALoss() {
-        PingCount count = peer.echo(WEB).during(() -> List.of(peer, exit).forEach(fabric::rotate));
+        PingCount count = peer.startPing(WEB).during(() -> List.of(peer, exit).forEach(fabric::rotateKeys));
         table.row("the keys of both ends rotate", count);
         assertEquals(0, count.lost());
         assertTrue(peer.reaches(WEB, WEB_V6));
@@ -130,16 +130,16 @@ final class ExitTest extends LabTest {
     @Order(3)
     @Test
     void whileTheExitNodeIsDeadNothingLeavesAndTheAgentIsHeard() {
-        Flow flow = peer.echo(WEB);
-        exit.cut();
+        Flow flow = peer.startPing(WEB);
+        exit.disconnect();
         await("the exit node is missed", () -> is(exit, "offline"));
         peer.kill();
         await("the peer is missed", () -> !is(peer, "online"));
-        peer.resume();
+        peer.relaunch();
         await("the new agent is heard", () -> is(peer, "online"));
         awaitClosed();
         flow.close();
-        exit.heal();
+        exit.reconnect();
         table.row("it is plugged in again", awaitOpen());
     }
 
@@ -148,7 +148,7 @@ final class ExitTest extends LabTest {
     void whileTheInterfaceIsGoneNothingLeaves() {
         host.powerOff();
         awaitClosed();
-        peer.resume();
+        peer.relaunch();
         table.row("agent and interface are killed, and start", awaitOpen());
     }
 
@@ -164,16 +164,16 @@ final class ExitTest extends LabTest {
     @Order(6)
     @Test
     void whoIsQuarantinedHasNoOtherWay() {
-        fabric.ask("node", "quarantine", peer.name(), "--reason", "odd traffic");
+        fabric.runCliJson("node", "quarantine", peer.name(), "--reason", "odd traffic");
         awaitClosed();
-        fabric.ask("node", "release", peer.name());
+        fabric.runCliJson("node", "release", peer.name());
         table.row("the peer is released from a quarantine", awaitOpen());
     }
 
     @Order(7)
     @Test
     void afterOffTheOwnWayCountsAgain() {
-        peer.fabric("peer", "exit", "off");
+        peer.runCli("peer", "exit", "off");
         await("the rules are as before", () -> rules().equals(ownRules));
         assertTrue(host.sh("ip route get $1", WEB).contains(" dev eth0 "));
         awaitClosed();
@@ -185,7 +185,7 @@ final class ExitTest extends LabTest {
     @Test
     void whoLeavesLeavesNothingBehind() {
         choose();
-        peer.fabric("peer", "leave");
+        peer.runCli("peer", "leave");
         host.awaitEnd();
         await("the rules are as before the join", () -> rules().equals(rulesOfBefore));
     }

@@ -39,14 +39,14 @@ final class FeaturesTest extends LabTest {
         super(1, "event", "takes effect after");
         listen(db.host(), HTTP);
         listen(db.host(), POSTGRES);
-        fabric.awaitMesh().require();
+        fabric.awaitMesh().requireComplete();
     }
 
     /** Starts a TCP server that replies with the client's source address. */
     private void listen(LabHost host, int port) {
         var unused = host.spawn(
                 Map.of(),
-                fabric.logs().resolve(host.name() + "-socat-" + port + ".log"),
+                fabric.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
                 List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR"));
         await(
                 "socat listens on " + host,
@@ -84,7 +84,7 @@ final class FeaturesTest extends LabTest {
     void nodeNamesAndRecordsResolve() {
         awaitConnection(web, "db", POSTGRES, web.v4());
 
-        fabric.ask("dns", "add", "orders", "CNAME", "db");
+        fabric.runCliJson("dns", "add", "orders", "CNAME", "db");
 
         table.row("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));
         assertEquals(
@@ -96,7 +96,7 @@ final class FeaturesTest extends LabTest {
     @Test
     void subnetIsReachableOnlyWhileItsRouteIsApproved() {
         Address printer = serverBehind(db, "printer", "10.3.1.2");
-        db.fabric("peer", "offer", SUBNET);
+        db.runCli("peer", "offer", SUBNET);
         assertTrue(hearManagers(List.of(laptop, db)));
         assertEquals(NO_CONNECTION, connect(laptop, printer, HTTP));
 
@@ -115,10 +115,10 @@ final class FeaturesTest extends LabTest {
         assertTrue(hearManagers(List.of(laptop, web)));
         assertEquals(NO_CONNECTION, connect(laptop, internet, HTTP));
 
-        laptop.fabric("peer", "exit", web);
+        laptop.runCli("peer", "exit", web);
         table.row("exit node selected", awaitConnection(laptop, internet, HTTP, ROUTER_ADDRESS));
 
-        laptop.fabric("peer", "exit", "off");
+        laptop.runCli("peer", "exit", "off");
         table.row("exit node deselected", awaitNoConnection(laptop, internet, HTTP));
     }
 
@@ -126,13 +126,13 @@ final class FeaturesTest extends LabTest {
     @Test
     void policyAllowsOnlyListedSourcesAndPorts() {
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
-        fabric.ask("node", "tag", "web", "+web");
+        fabric.runCliJson("node", "tag", "web", "+web");
         Path policy = Trees.write(network.folder().resolve("policy.yaml"), """
                 rules:
                   - {from: ["tag:web"], to: ["node:db"], ports: [tcp/5432]}
                 """);
 
-        fabric.ask("policy", "set", policy.toString());
+        fabric.runCliJson("policy", "set", policy.toString());
 
         // A single timeout could be a slow machine, so wait for the filter itself.
         table.row(
@@ -146,7 +146,7 @@ final class FeaturesTest extends LabTest {
         assertAccess(false, web, HTTP);
         assertAccess(false, laptop, POSTGRES);
 
-        fabric.ask("policy", "revert", "0");
+        fabric.runCliJson("policy", "revert", "0");
         table.row("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
     }
 
@@ -154,7 +154,12 @@ final class FeaturesTest extends LabTest {
     private void assertAccess(boolean allowed, FabricNode client, int port) {
         String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
         assertEquals(
-                allowed, fabric.rest().decide("GET", explain, null).path("open").asBoolean(), explain);
+                allowed,
+                fabric.restClient()
+                        .sendWithRetry("GET", explain, null)
+                        .path("open")
+                        .asBoolean(),
+                explain);
         if (allowed) {
             awaitConnection(client, db.v4(), port, client.v4());
         } else {
@@ -169,7 +174,7 @@ final class FeaturesTest extends LabTest {
         hub.nft(
                 "table inet lab-hub { chain count { type filter hook forward priority -10; tcp dport 5432 counter; }; }");
 
-        fabric.ask("mesh", "set", "--topology", "hub");
+        fabric.runCliJson("mesh", "set", "--topology", "hub");
 
         table.row(
                 "hub topology",
@@ -177,7 +182,7 @@ final class FeaturesTest extends LabTest {
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
         assertTrue(hub.counted("lab-hub") > 0, "the hub forwarded the connection");
 
-        fabric.ask("mesh", "set", "--topology", "mesh");
+        fabric.runCliJson("mesh", "set", "--topology", "mesh");
         table.row("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
@@ -186,17 +191,17 @@ final class FeaturesTest extends LabTest {
     @Test
     void removedPeerIsLockedOutWithoutItsCooperation() {
         await("the laptop has a direct path", () -> laptop.isDirect(db) && db.isDirect(laptop));
-        String key = laptop.key();
+        String key = laptop.publicKey();
         laptop.kill();
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
 
-        fabric.ask("node", "remove", laptop.name(), "--keep-token");
+        fabric.runCliJson("node", "remove", laptop.name(), "--keep-token");
 
         table.row(
                 "peer removed",
                 await(
                         "no node has the laptop's key",
-                        () -> fabric.running().stream()
+                        () -> fabric.runningNodes().stream()
                                 .noneMatch(node -> node.host()
                                         .sh("wg show $1 peers", FabricNode.INTERFACE)
                                         .contains(key))));

@@ -25,9 +25,9 @@ final class FirstDeviceTest extends LabTest {
                 await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
         route(fabric.manager(), "0.0.0.0/0");
         assertTrue(fabric.manager()
-                .fabric("device", "add", "laptop", "--exit", "--qr")
+                .runCli("device", "add", "laptop", "--exit", "--qr")
                 .matches("(?s).*AllowedIPs = 0.0.0.0/0.*▀.*"));
-        fabric.ask("device", "remove", "phone");
+        fabric.runCliJson("device", "remove", "phone");
         await("the phone is cut off", () -> !phone.reaches(fabric.manager().v4()));
     }
 }

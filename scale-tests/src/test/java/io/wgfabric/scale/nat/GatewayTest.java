@@ -44,8 +44,8 @@ final class GatewayTest extends LabTest {
 
     private FabricNode hub(String name) {
         FabricNode hub = peer(name);
-        hub.fabric("peer", "offer", "hub");
-        fabric.ask("node", "hub", name);
+        hub.runCli("peer", "offer", "hub");
+        fabric.runCliJson("node", "hub", name);
         return hub;
     }
 
@@ -111,7 +111,7 @@ final class GatewayTest extends LabTest {
         awaitAll(SERVER);
         latencyTarget("server migration", 30, during("the old server is replaced", SERVER, () -> {
             System.out.println(
-                    fabric.manager().fabric("device", "import", file, "--gateway", "gw-1", "--gateway", "gw-2"));
+                    fabric.manager().runCli("device", "import", file, "--gateway", "gw-1", "--gateway", "gw-2"));
             old.powerOff();
             network.addAddress(first.host(), FLOATING);
         }));
@@ -127,7 +127,7 @@ final class GatewayTest extends LabTest {
                 during(
                         "all keys of the mesh rotate",
                         db.v4(),
-                        () -> fabric.nodes().forEach(fabric::rotate)));
+                        () -> fabric.nodes().forEach(fabric::rotateKeys)));
     }
 
     @Order(3)

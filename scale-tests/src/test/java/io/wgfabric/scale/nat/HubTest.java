@@ -29,7 +29,7 @@ final class HubTest extends LabTest {
     }
 
     private void become(String topology) {
-        fabric.ask("mesh", "set", "--topology", topology);
+        fabric.runCliJson("mesh", "set", "--topology", topology);
         boolean direct = topology.equals("mesh");
         await(
                 "a topology of " + topology,
@@ -40,7 +40,8 @@ final class HubTest extends LabTest {
 
     /** Counts echo requests between the spokes: IPv4 one way, IPv6 the other. */
     private PingCount during(String story, Runnable event) {
-        PingCount count = spoke.echo(router.v4()).and(router.echo(spoke.v6())).during(event);
+        PingCount count =
+                spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).during(event);
         table.row(story, count);
         return count;
     }
@@ -48,7 +49,7 @@ final class HubTest extends LabTest {
     /** Returns the hub that has the pools at the spoke. */
     private Optional<FabricNode> hub() {
         return fabric.managers().stream()
-                .filter(hub -> spoke.allowed(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
+                .filter(hub -> spoke.allowedIps(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
                 .findFirst();
     }
 
@@ -64,11 +65,13 @@ final class HubTest extends LabTest {
     @Order(2)
     @Test
     void aNetworkBehindASpokeIsReachedThroughTheHubOnceItIsApproved() {
-        router.fabric("peer", "offer", "10.3.1.0/24");
+        router.runCli("peer", "offer", "10.3.1.0/24");
         assertFalse(spoke.reaches(printer));
         approve(router, "10.3.1.0/24");
         table.row("a network behind a spoke is approved", spoke.machine().awaitAnswer(printer));
-        assertEquals(0, spoke.echo(printer).during(() -> fabric.rotate(router)).lost());
+        assertEquals(
+                0,
+                spoke.startPing(printer).during(() -> fabric.rotateKeys(router)).lost());
     }
 
     @Order(3)
@@ -76,10 +79,14 @@ final class HubTest extends LabTest {
     void aSpokeDoesNotReachOnItsOwnAccountWhatNobodyApproved() {
         FabricNode hub = fabric.manager();
         Address secret = network.addBehind(hub.host(), "secret", "10.4.1.2").address();
-        String allowed = String.join(",", Shell.words(spoke.allowed(hub), secret));
+        String allowed = String.join(",", Shell.words(spoke.allowedIps(hub), secret));
         during("a network that is not approved", () -> {
             spoke.host()
-                    .sh("ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3", secret, hub.key(), allowed);
+                    .sh(
+                            "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3",
+                            secret,
+                            hub.publicKey(),
+                            allowed);
             assertFalse(spoke.reaches(secret));
         });
     }
@@ -88,10 +95,11 @@ final class HubTest extends LabTest {
     @Test
     void keysRotateWithoutALoss() {
         assertEquals(
-                0, during("a spoke's keys rotate", () -> fabric.rotate(spoke)).lost());
+                0,
+                during("a spoke's keys rotate", () -> fabric.rotateKeys(spoke)).lost());
         assertEquals(
                 0,
-                during("the hub's keys rotate", () -> fabric.rotate(hub().orElseThrow()))
+                during("the hub's keys rotate", () -> fabric.rotateKeys(hub().orElseThrow()))
                         .lost());
     }
 
@@ -103,9 +111,9 @@ final class HubTest extends LabTest {
         latencyTarget(
                 "hub failover",
                 20,
-                during("the hub's cable is pulled", first::cut).longest());
+                during("the hub's cable is pulled", first::disconnect).longest());
         during("it is plugged in again", () -> {
-            first.heal();
+            first.reconnect();
             await("it carries again", () -> hub().equals(Optional.of(first)));
         });
     }
@@ -126,13 +134,13 @@ final class HubTest extends LabTest {
     @Order(7)
     @Test
     void aQuarantinedSpokeReachesNobody() {
-        Set<Address> all = new HashSet<>(spoke.overlay());
+        Set<Address> all = new HashSet<>(spoke.overlayAddresses());
         fabric.managers().forEach(hub -> all.add(hub.v4()));
-        fabric.ask("node", "quarantine", router.name(), "--reason", "odd traffic");
+        fabric.runCliJson("node", "quarantine", router.name(), "--reason", "odd traffic");
         table.row(
                 "a spoke is quarantined",
                 await("it is cut off", () -> router.unreachable(all).equals(all) && !spoke.reaches(printer)));
-        fabric.ask("node", "release", router.name());
+        fabric.runCliJson("node", "release", router.name());
         spoke.machine().awaitAnswer(router.v4());
     }
 }

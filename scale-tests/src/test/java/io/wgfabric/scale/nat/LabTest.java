@@ -34,7 +34,7 @@ abstract class LabTest {
     private int hosts;
 
     LabTest(int managers, String... headings) {
-        this(FabricCluster.of(managers, 0).routed().start(), headings);
+        this(FabricCluster.of(managers, 0).withRoutedNetwork().start(), headings);
     }
 
     LabTest(FabricCluster fabric, String... headings) {
@@ -45,7 +45,7 @@ abstract class LabTest {
 
     @AfterAll
     final void end() {
-        System.out.println(table + "logs: " + fabric.logs());
+        System.out.println(table + "logs: " + fabric.logDirectory());
         fabric.close();
     }
 
@@ -67,18 +67,18 @@ abstract class LabTest {
 
     /** Lets a node offer networks, and an operator approve them. */
     final void route(FabricNode router, Object networks) {
-        router.fabric("peer", "offer", networks);
+        router.runCli("peer", "offer", networks);
         approve(router, networks);
     }
 
     final void approve(FabricNode router, Object networks) {
-        fabric.ask("node", "routes", router.name(), "--approve", networks.toString());
+        fabric.runCliJson("node", "routes", router.name(), "--approve", networks.toString());
     }
 
     /** Changes the fabric by a new name, and returns whether the agents of these nodes hear of it. */
     final boolean hearManagers(List<FabricNode> nodes) {
         String name = "news" + System.nanoTime();
-        fabric.ask("dns", "add", name, "CNAME", "m1");
+        fabric.runCliJson("dns", "add", name, "CNAME", "m1");
         return Await.holds(
                 LIMIT,
                 () -> nodes.stream()
@@ -107,7 +107,7 @@ abstract class LabTest {
     /** Adds a device named like a host, and returns its file there. */
     final Path deviceFile(LabHost host, String file, String... options) {
         Path path = host.disk().resolve(file);
-        fabric.manager().fabric("device", "add", host.name(), "--out", path, List.of(options));
+        fabric.manager().runCli("device", "add", host.name(), "--out", path, List.of(options));
         return path;
     }
 
@@ -125,8 +125,9 @@ abstract class LabTest {
     }
 
     final Address addressOf(LabHost device) {
-        return Address.parse(
-                fabric.ask("node", "show", device.name()).at("/addresses/0").asString());
+        return Address.parse(fabric.runCliJson("node", "show", device.name())
+                .at("/addresses/0")
+                .asString());
     }
 
     static void latencyTarget(String name, int seconds, Duration measured) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
+import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import java.io.IOException;
@@ -101,13 +101,13 @@ final class NamesTest extends LabTest {
         FabricNode late = peer("late");
         finds(nodes.values(), "getent ahostsv4 late", late.v4());
         finds(asking(), "dig +short AAAA late.fabric.internal", late.v6());
-        late.overlay()
+        late.overlayAddresses()
                 .forEach(address ->
                         finds(asking(), "dig +short -x " + address + " | grep internal", "late.fabric.internal."));
-        fabric.ask("node", "rename", "late", "later");
+        fabric.runCliJson("node", "rename", "late", "later");
         finds(asking(), "dig +short +tcp later.fabric.internal", late.v4());
         finds(nodes.values(), "getent ahostsv4 late", "");
-        fabric.ask("node", "remove", "later", "--keep-token");
+        fabric.runCliJson("node", "remove", "later", "--keep-token");
         finds(nodes.values(), "getent ahostsv4 later", "");
     }
 
@@ -115,9 +115,10 @@ final class NamesTest extends LabTest {
     @Test
     void aPrivateDomainIsAskedAtItsOwnServer() {
         finds(asking(), "dig +short wiki.corp.example", "");
-        fabric.ask("dns", "upstream", "corp.example", db.v4() + ":54", db.v4().toString());
+        fabric.runCliJson(
+                "dns", "upstream", "corp.example", db.v4() + ":54", db.v4().toString());
         finds(asking(), "getent ahostsv4 wiki.corp.example", "10.3.1.80");
-        fabric.ask("dns", "upstream", "corp.example", "none");
+        fabric.runCliJson("dns", "upstream", "corp.example", "none");
         finds(asking(), "dig +short wiki.corp.example", "");
     }
 
@@ -125,7 +126,8 @@ final class NamesTest extends LabTest {
     @Test
     void programsFindAThousandNames_alsoWhileNoManagerRuns() {
         IntStream.range(0, RECORDS)
-                .forEach(n -> fabric.rest().decide("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
+                .forEach(n -> fabric.restClient()
+                        .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
         finds(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
         findAll("alive");
         fabric.managers().forEach(FabricNode::kill);
@@ -136,7 +138,7 @@ final class NamesTest extends LabTest {
     @Order(4)
     @Test
     void aSpokeAsksAHub_andRemembersWhileNoneAnswers() {
-        fabric.ask("mesh", "set", "--topology", "hub");
+        fabric.runCliJson("mesh", "set", "--topology", "hub");
         finds(nodes.values(), "grep -c db.fabric /etc/hosts", 0);
         finds(asking(), "getent ahostsv4 db.fabric.internal", db.v4());
         fabric.managers().forEach(FabricNode::kill);
@@ -154,7 +156,7 @@ final class NamesTest extends LabTest {
     @Order(6)
     @Test
     void whoLeavesLeavesNothingBehind() {
-        nodes.values().forEach(node -> node.fabric("peer", "leave"));
+        nodes.values().forEach(node -> node.runCli("peer", "leave"));
         finds(nodes.values(), "grep -r fabric /etc/hosts /etc/resolv.conf /etc/NetworkManager/dnsmasq.d", "");
     }
 
@@ -171,7 +173,7 @@ final class NamesTest extends LabTest {
                     "dig",
                     List.of(("dig +short" + server).split(" ", -1)),
                     "Java",
-                    Jvm.main(Lookups.class));
+                    JvmCommands.forMainClass(Lookups.class));
             new TreeMap<>(programs).forEach((program, command) -> {
                 long start = System.nanoTime();
                 String printed = node.host().sh("\"$@\"", command, names);

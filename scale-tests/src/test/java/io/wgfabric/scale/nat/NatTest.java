@@ -55,7 +55,7 @@ final class NatTest extends LabTest {
         FabricNode one = fabric.addPeer(first);
         FabricNode two = fabric.addPeer(second);
         Duration answered = second.awaitAnswer(one.v4());
-        PingCount count = two.echo(one.v4()).during(event);
+        PingCount count = two.startPing(one.v4()).during(event);
         table.row(story, answered, isDirect(), count);
         assertEquals(!story.equals(RELAYED), isDirect(), "whether they are direct in the end");
         return count;
@@ -162,7 +162,7 @@ final class NatTest extends LabTest {
         Address printer = behind(router, "10.3.1.2");
         route(router, "10.3.1.0/24");
         Duration answered = other.machine().awaitAnswer(printer);
-        PingCount count = other.echo(printer).during(() -> fabric.rotate(router));
+        PingCount count = other.startPing(printer).during(() -> fabric.rotateKeys(router));
         table.row("a network behind a peer, whose keys rotate", answered, isDirect(), count);
         assertEquals(0, count.lost());
         approve(router, "none");

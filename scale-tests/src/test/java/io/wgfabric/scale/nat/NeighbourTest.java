@@ -46,16 +46,16 @@ final class NeighbourTest extends LabTest {
 
     NeighbourTest() {
         super(
-                FabricCluster.of(2, 0).routed().open(),
+                FabricCluster.of(2, 0).withRoutedNetwork().startEmpty(),
                 "neighbour",
                 "silence",
                 "behind it",
                 "in the end",
                 "in clear",
                 "doctor");
-        FabricNode first = fabric.prepare(Role.MGMT);
-        first.begin(null, "--pool", POOL);
-        first.awaitUp();
+        FabricNode first = fabric.createNode(Role.MGMT);
+        first.launch(null, "--pool", POOL);
+        first.awaitReady();
         fabric.addManager();
         other = peer("a");
         server.nft(
@@ -89,10 +89,10 @@ final class NeighbourTest extends LabTest {
         assertTrue(pass(node.v4(), second, printer), "before anything happens");
         countInClear(host, node);
         long before = inClear(host);
-        Flow direct = other.echo(node.v4(), INTERVAL)
-                .and(other.echo(second, INTERVAL))
-                .and(node.echo(other.v4(), INTERVAL));
-        Flow beyond = other.echo(printer, INTERVAL);
+        Flow direct = other.startPing(node.v4(), INTERVAL)
+                .and(other.startPing(second, INTERVAL))
+                .and(node.startPing(other.v4(), INTERVAL));
+        Flow beyond = other.startPing(printer, INTERVAL);
 
         String names = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
                 .formatted(host.disk(), host.address(), server.address(), web.address(), POOL);
@@ -114,10 +114,10 @@ final class NeighbourTest extends LabTest {
     @Test
     void aClonedFolderIsToldToBothMachines() {
         FabricNode node = peer("original");
-        FabricNode clone = fabric.prepare(Role.PEER, host("clone"));
+        FabricNode clone = fabric.createNode(Role.PEER, host("clone"));
         long before = inClear(node.host());
         clone.host().sh("cp -a $1 $2", node.host().data(), clone.host().data());
-        Flow flow = other.echo(node.v4(), INTERVAL);
+        Flow flow = other.startPing(node.v4(), INTERVAL);
         clone.restart();
         Duration told = await(
                 "both are told",
@@ -135,7 +135,7 @@ final class NeighbourTest extends LabTest {
 
     @Test
     void aSecondNamespaceWithTheSameSocketsIsRefusedBeforeItsTokenIsUsed() {
-        FabricNode second = fabric.prepare(Role.PEER, host("second"));
+        FabricNode second = fabric.createNode(Role.PEER, host("second"));
         second.host()
                 .wrap(Shell.words(
                         "sh",
@@ -143,17 +143,18 @@ final class NeighbourTest extends LabTest {
                         "mount --bind $0 /run/wireguard && exec \"$@\"",
                         other.host().sockets()));
         JoinToken token = fabric.createToken(Role.PEER, 1);
-        second.begin(token);
+        second.launch(token);
         if (network.kernelHasWireGuard()) {
             // The kernel backend has no sockets, so there is nothing to conflict with.
-            second.awaitUp();
+            second.awaitReady();
             second.machine().awaitAnswer(other.v4());
             return;
         }
         assertEquals(1, second.machine().awaitEnd());
-        assertEquals(0, fabric.ask("token", "show", token.id()).path("used").asInt());
+        assertEquals(
+                0, fabric.runCliJson("token", "show", token.id()).path("used").asInt());
         assertTrue(other.reaches(fabric.manager().v4()));
-        table.row("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.lastWords(1));
+        table.row("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.tailOutput(1));
     }
 
     @AfterEach
@@ -179,7 +180,8 @@ final class NeighbourTest extends LabTest {
 
     /** Returns what {@code fabric doctor} says is wrong on a machine. */
     private static String doctor(LabHost host) {
-        return RestClient.tree(host.runProgram(List.of("doctor", "-o", "json")).out())
+        return RestClient.parseJson(
+                        host.runProgram(List.of("doctor", "-o", "json")).out())
                 .valueStream()
                 .filter(finding -> !finding.path("result").asString().equals("ok"))
                 .map(finding -> finding.path("found").asString() + ": "

@@ -79,13 +79,13 @@ final class PolicyTest extends LabTest {
         super(2, "way", "while", "tried", "open", "passed but should not", "refused but should pass");
         nodes.forEach(to -> addCells(
                 to.name(),
-                to.overlay(),
+                to.overlayAddresses(),
                 nodes.stream().filter(from -> from != to).toList()));
         addCells("printer", behindDb("printer", "10.3.1.2", "fd00:3::"), List.of(fabric.manager(), web, laptop));
         route(db, BEHIND);
-        fabric.ask("node", "tag", "web", "+web");
-        fabric.ask("node", "tag", "db", "+db");
-        fabric.ask(
+        fabric.runCliJson("node", "tag", "web", "+web");
+        fabric.runCliJson("node", "tag", "db", "+db");
+        fabric.runCliJson(
                 "policy",
                 "set",
                 Trees.write(network.folder().resolve("policy.yaml"), POLICY).toString());
@@ -131,13 +131,16 @@ final class PolicyTest extends LabTest {
     void inAMeshWithAnExitNode() {
         addCells("internet", behindDb("internet", "192.0.2.77", "2001:db8:77::"), List.of(web, laptop));
         route(db, BEHIND + ",0.0.0.0/0,::/0");
-        List.of(web, laptop).forEach(node -> node.fabric("peer", "exit", db));
+        List.of(web, laptop).forEach(node -> node.runCli("peer", "exit", db));
         for (Cell cell : cells) {
             String question =
                     "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(cell.from(), cell.address(), cell.port());
             assertEquals(
                     cell.isOpen(),
-                    fabric.rest().decide("GET", question, null).path("open").asBoolean(),
+                    fabric.restClient()
+                            .sendWithRetry("GET", question, null)
+                            .path("open")
+                            .asBoolean(),
                     question);
         }
         throughAllEvents("mesh, exit");
@@ -154,7 +157,7 @@ final class PolicyTest extends LabTest {
     @Order(4)
     @Test
     void throughHubs() {
-        fabric.ask("mesh", "set", "--topology", "hub");
+        fabric.runCliJson("mesh", "set", "--topology", "hub");
         assertTrue(hearManagers(nodes));
         network.wire().nft("flush ruleset");
         awaitNoneDirect();
@@ -173,7 +176,7 @@ final class PolicyTest extends LabTest {
     private void throughAllEvents(String way) {
         await("what is open answers", () -> cells.stream().filter(Cell::isOpen).allMatch(Cell::connects));
         matrix(way, "nothing else happens", () -> {});
-        matrix(way, "the keys of db rotate", () -> fabric.rotate(db));
+        matrix(way, "the keys of db rotate", () -> fabric.rotateKeys(db));
         matrix(way, "all firewalls are reloaded", () -> {
             nodes.forEach(node -> node.host().nft("flush ruleset"));
             awaitRules();

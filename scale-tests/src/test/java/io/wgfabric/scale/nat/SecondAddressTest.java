@@ -22,9 +22,9 @@ final class SecondAddressTest extends LabTest {
     void itAnswersFromThereToAPeerBehindAFirewall() {
         LabHost twice = host("server");
         network.addAddress(twice, FLOATING);
-        FabricNode server = fabric.prepare(Role.PEER, twice);
-        server.begin(fabric.peerToken(), "--advertise", FLOATING.toString());
-        server.awaitUp();
+        FabricNode server = fabric.createNode(Role.PEER, twice);
+        server.launch(fabric.peerToken(), "--advertise", FLOATING.toString());
+        server.awaitReady();
         LabHost guarded = host("client");
         guarded.nft(
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");

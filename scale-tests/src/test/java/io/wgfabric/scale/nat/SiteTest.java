@@ -43,8 +43,8 @@ final class SiteTest extends LabTest {
                     router.name(),
                     router.host().namespace());
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
-            router.fabric("peer", "offer", SITE);
-            System.out.print(fabric.manager().fabric("node", "routes", router, "--approve", SITE, "--same-site"));
+            router.runCli("peer", "offer", SITE);
+            System.out.print(fabric.manager().runCli("node", "routes", router, "--approve", SITE, "--same-site"));
         }
         client.machine().awaitAnswer(PRINTER);
     }
@@ -54,13 +54,13 @@ final class SiteTest extends LabTest {
         int lost = 0;
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode failing = routers.get(0);
-            silences.add(client.echo(PRINTER)
+            silences.add(client.startPing(PRINTER)
                     .during(() -> {
                         fail.accept(failing);
                         await("the other one carries", this::hasMoved);
                     })
                     .longest());
-            lost += client.echo(PRINTER)
+            lost += client.startPing(PRINTER)
                     .during(() -> {
                         mend.accept(failing);
                         client.machine().awaitAnswer(failing.v4());
@@ -76,7 +76,7 @@ final class SiteTest extends LabTest {
 
     /** Whether the packets leave by the second router; they may get there through a relay. */
     private boolean hasMoved() {
-        return fabric.manager().allowed(routers.get(1)).contains(Prefix.parse(SITE));
+        return fabric.manager().allowedIps(routers.get(1)).contains(Prefix.parse(SITE));
     }
 
     @Order(1)
@@ -95,8 +95,8 @@ final class SiteTest extends LabTest {
         rounds(
                 "is quarantined",
                 5,
-                router -> fabric.ask("node", "quarantine", router.name(), "--reason", "odd"),
-                router -> fabric.ask("node", "release", router.name()));
+                router -> fabric.runCliJson("node", "quarantine", router.name(), "--reason", "odd"),
+                router -> fabric.runCliJson("node", "release", router.name()));
     }
 
     @Order(3)

@@ -30,7 +30,7 @@ final class SpreadTest extends LabTest {
 
     SpreadTest() {
         super(
-                FabricCluster.of(3, 0).routed().start(),
+                FabricCluster.of(3, 0).withRoutedNetwork().start(),
                 "peers",
                 "rules",
                 "the command ends",
@@ -38,9 +38,9 @@ final class SpreadTest extends LabTest {
                 "of half of them",
                 "of the last");
         // Managers have machines of their own in the field.
-        fabric.managers().forEach(manager -> manager.favour(PEERS));
+        fabric.managers().forEach(manager -> manager.setCpuWeight(PEERS));
         fabric.addPeers(PEERS);
-        fabric.awaitMesh().require();
+        fabric.awaitMesh().requireComplete();
         fabric.peers().forEach(peer -> {
             var unused =
                     peer.host().spawn(Map.of(), events(peer), Shell.words("stdbuf", "-oL", "nft", "monitor", "rules"));
@@ -60,7 +60,7 @@ final class SpreadTest extends LabTest {
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
         Instant start = Instant.now();
-        Duration command = Times.of(() -> fabric.ask("policy", "set", file.toString()));
+        Duration command = Times.of(() -> fabric.runCliJson("policy", "set", file.toString()));
         List<Duration> times = fabric.peers().stream()
                 .map(peer -> Duration.between(start, awaitRules(peer)))
                 .sorted()

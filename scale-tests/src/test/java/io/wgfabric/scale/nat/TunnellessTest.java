@@ -13,19 +13,19 @@ import org.junit.jupiter.api.Test;
 @Tag("nat")
 final class TunnellessTest extends LabTest {
     TunnellessTest() {
-        super(FabricCluster.of(1, 2).routed().open(), "first answer after");
+        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "first answer after");
     }
 
     @Test
     void anOlderPeerBehindANatReachesOutToANewerOne() {
-        FabricNode manager = fabric.prepare(Role.MGMT);
-        manager.begin(null, "--no-tunnel", "--stun-port", "3478");
+        FabricNode manager = fabric.createNode(Role.MGMT);
+        manager.launch(null, "--no-tunnel", "--stun-port", "3478");
         await("the manager serves", () -> manager.machine().output().contains("is up."));
         LabHost router = host("router");
         Nat.on(router, Nat.Mapping.INDEPENDENT, 51_820);
-        FabricNode hidden = fabric.prepare(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
-        hidden.begin(fabric.peerToken());
-        hidden.awaitUp();
+        FabricNode hidden = fabric.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
+        hidden.launch(fabric.peerToken());
+        hidden.awaitReady();
         table.row(fabric.addPeer(fabric.peerToken(), List.of()).machine().awaitAnswer(hidden.v4()));
     }
 }

@@ -38,64 +38,69 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A fabric of real programs on this machine, for tests that kill, hang, cut off and add nodes:
+ * A throwaway cluster of real processes on this host, for tests that kill, pause, partition and add nodes.
  *
  * <pre>{@code
  * try (FabricCluster fabric = FabricCluster.of(3, 2).start()) {
  *     fabric.leader().kill();
- *     FabricNode shop = fabric.addPeer();
+ *     FabricNode peer = fabric.addPeer();
  *     assertTrue(fabric.awaitMesh().isComplete());
  * }
  * }</pre>
  *
- * <p>What is made is removed by {@link #close}, but for the {@link #logs}. Blocking; thread-safe. What cannot be done,
- * or not within three minutes, is a {@link LabException}.
+ * <p>{@link #close} removes all resources except the {@link #logDirectory}. This class is thread-safe. Its methods
+ * block, and throw {@link LabException} if an operation fails or takes longer than three minutes.
  */
 public final class FabricCluster implements AutoCloseable {
     private static final int MAX_MANAGERS = 7;
 
-    /** The limit of nodes, since on one machine the number of their pairs grows with its square. */
+    /** The maximum cluster size. All nodes share one host, and the number of pairs grows quadratically. */
     private static final int MAX_NODES = 208;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int TOKEN_USES = 10_000;
 
-    /** The kinds of machines that nodes run on. */
+    /** The environment in which the nodes run. */
     public enum Engine {
-        /** Containers of the images that {@code deploy/images/build} makes. */
+        /** Docker containers, using the images built by {@code deploy/images/build}. */
         DOCKER,
-        /** Network namespaces, which need root. */
+        /** Linux network namespaces. Requires root. */
         NETNS,
-        /** Plain processes with loopback addresses: managers without tunnels, and embedded members. */
+        /** Plain processes on loopback addresses. Supports only managers without tunnels and embedded managers. */
         PROCESS
     }
 
-    /** Makes the command of an application's own member. */
-    public interface Member {
-        /** @param all the addresses of all members, in their order */
-        List<String> command(LocalMachine self, List<Address> all);
+    /** An application that embeds a manager. */
+    public interface EmbeddedApp {
+        /**
+         * Returns the command line that starts one instance of the application.
+         *
+         * @param self the machine on which the instance runs
+         * @param addresses the addresses of all instances, in order
+         */
+        List<String> command(LocalMachine self, List<Address> addresses);
     }
 
-    /** The settings of a cluster before it starts. Not thread-safe. */
-    public static final class Plan {
+    /** Configures and starts a {@link FabricCluster}. Not thread-safe. */
+    public static final class Builder {
         private final int managers;
         private final int peers;
         private Privilege privilege = Privilege.NET_ADMIN;
         private String tag = BuildVersion.text();
         private Consumer<String> progress = line -> {};
-        private Path logs = Network.LOGS;
+        private Path logDirectory = Network.LOGS;
         private boolean routed;
         private boolean tunnels = true;
         Engine engine = Engine.DOCKER;
-        List<String> java = Jvm.QUICK;
+        List<String> jvmOptions = JvmCommands.FAST_STARTUP;
 
         @Nullable Path launcher;
 
-        @Nullable Member member;
+        @Nullable EmbeddedApp embeddedApp;
 
-        Pattern serves = Pattern.compile("");
+        Pattern readyPattern = Pattern.compile("");
 
-        private Plan(int managers, int peers) {
+        private Builder(int managers, int peers) {
             if (managers < 1 || managers > MAX_MANAGERS || peers < 0 || managers + peers > MAX_NODES) {
                 throw new IllegalArgumentException("a cluster has 1 to " + MAX_MANAGERS + " managers, and at most "
                         + MAX_NODES + " nodes, not " + managers + " managers and " + peers + " peers");
@@ -104,69 +109,76 @@ public final class FabricCluster implements AutoCloseable {
             this.peers = peers;
         }
 
-        /** Sets the kind of machines; containers by default. */
-        public Plan on(Engine wanted) {
-            engine = wanted;
+        /** Sets the environment in which the nodes run. The default is {@link Engine#DOCKER}. */
+        public Builder withEngine(Engine value) {
+            engine = value;
             return this;
         }
 
-        /** Takes network namespaces with a router between them, so that a host may have any address, or be behind a NAT. */
-        public Plan routed() {
+        /** Uses network namespaces connected by a router, so that a host can have any address or be behind a NAT. */
+        public Builder withRoutedNetwork() {
             routed = true;
-            return on(Engine.NETNS);
+            return withEngine(Engine.NETNS);
         }
 
-        /** Lets managers take no part in the mesh; not for containers. */
-        public Plan withoutTunnels() {
+        /** Starts the managers without WireGuard tunnels. Not supported for containers. */
+        public Builder withoutTunnels() {
             tunnels = false;
             return this;
         }
 
-        /** Sets Java's options for the nodes; {@link Jvm#QUICK} by default. Not for containers. */
-        public Plan java(List<String> options) {
-            java = List.copyOf(options);
+        /**
+         * Sets the JVM options of the nodes. The default is {@link JvmCommands#FAST_STARTUP}. Not supported for
+         * containers.
+         */
+        public Builder withJvmOptions(List<String> options) {
+            jvmOptions = List.copyOf(options);
             return this;
         }
 
-        /** Starts nodes by the {@code fabric} command of some build, with its own options of Java. Not for containers. */
-        public Plan launcher(Path file) {
+        /**
+         * Starts the nodes with the given {@code fabric} launcher, using its build and its JVM options. Not supported
+         * for containers.
+         */
+        public Builder withLauncher(Path file) {
             launcher = file;
             return this;
         }
 
         /**
-         * Runs an application that embeds the library in the place of each manager; not for containers. They are killed,
-         * cut off and started again as managers are, and asked by the application's own interface.
+         * Replaces each manager with an application that embeds the library. The instances can be killed, partitioned
+         * and restarted like managers, but must be queried through the application's own API. Not supported for
+         * containers.
          *
-         * @param ready what the application prints once it serves; empty to wait for nothing
+         * @param readyMessage the text that the application prints when it is ready; empty to skip the wait
          */
-        public Plan embedding(String ready, Member command) {
-            member = command;
-            serves = Pattern.compile(ready, Pattern.LITERAL);
+        public Builder withEmbeddedApp(String readyMessage, EmbeddedApp app) {
+            embeddedApp = app;
+            readyPattern = Pattern.compile(readyMessage, Pattern.LITERAL);
             return this;
         }
 
-        /** Sets the privilege of containers; {@link Privilege#NET_ADMIN} by default. */
-        public Plan privilege(Privilege wanted) {
-            privilege = wanted;
+        /** Sets the privilege level of the containers. The default is {@link Privilege#NET_ADMIN}. */
+        public Builder withPrivilege(Privilege value) {
+            privilege = value;
             return this;
         }
 
-        /** Sets the tag of both images; this library's own version by default. */
-        public Plan tag(String wanted) {
-            tag = wanted;
+        /** Sets the tag of the manager and agent images. The default is the version of this library. */
+        public Builder withImageTag(String imageTag) {
+            tag = imageTag;
             return this;
         }
 
-        /** Sets a listener that gets a line about each step; several threads call it. */
-        public Plan progress(Consumer<String> listener) {
+        /** Sets a listener for progress messages. It is called from multiple threads. */
+        public Builder withProgressListener(Consumer<String> listener) {
             progress = listener;
             return this;
         }
 
-        /** Sets the folder in which the nodes' logs are kept; {@code target/logs} by default. */
-        public Plan logs(Path folder) {
-            logs = folder;
+        /** Sets the directory for node logs. The default is {@code target/logs}. */
+        public Builder withLogDirectory(Path directory) {
+            logDirectory = directory;
             return this;
         }
 
@@ -174,30 +186,32 @@ public final class FabricCluster implements AutoCloseable {
             return tunnels && engine != Engine.PROCESS;
         }
 
-        /** Makes the network and no node, for a test that adds each one itself. */
-        public FabricCluster open() {
-            if ((engine == Engine.DOCKER && (!tunnels || member != null)) || (engine == Engine.PROCESS && peers > 0)) {
+        /** Creates the network without any nodes, for tests that add the nodes themselves. */
+        public FabricCluster startEmpty() {
+            if ((engine == Engine.DOCKER && (!tunnels || embeddedApp != null))
+                    || (engine == Engine.PROCESS && peers > 0)) {
                 throw new IllegalStateException("this cannot run on " + engine + ": choose on(Engine.NETNS)");
             }
             KernelLimits.tooLowFor(managers + peers).forEach(progress);
-            LabNetwork.Layout layout = routed ? LabNetwork.Layout.ROUTED : LabNetwork.Layout.forHosts(managers + peers);
+            LabNetwork.Layout topology =
+                    routed ? LabNetwork.Layout.ROUTED : LabNetwork.Layout.forHosts(managers + peers);
             Network network = switch (engine) {
-                case DOCKER -> ContainerNetwork.open(tag, privilege, logs, progress);
-                case NETNS -> LabNetwork.open(layout, logs, progress);
-                case PROCESS -> Network.loopback(logs);
+                case DOCKER -> ContainerNetwork.open(tag, privilege, logDirectory, progress);
+                case NETNS -> LabNetwork.open(topology, logDirectory, progress);
+                case PROCESS -> Network.loopback(logDirectory);
             };
-            if (tunnels && network instanceof LabNetwork lab) {
-                progress.accept("nodes use " + lab.provideWireGuard(progress));
+            if (tunnels && network instanceof LabNetwork namespaceNetwork) {
+                progress.accept("nodes use " + namespaceNetwork.provideWireGuard(progress));
             }
             return new FabricCluster(this, network);
         }
 
-        /** Starts the managers one after another, then the peers some at a time; if that fails, nothing is left. */
+        /** Starts the managers sequentially, then the peers in parallel. Removes the cluster if startup fails. */
         public FabricCluster start() {
-            FabricCluster cluster = open();
+            FabricCluster cluster = startEmpty();
             try {
-                if (member != null) {
-                    cluster.embed(member);
+                if (embeddedApp != null) {
+                    cluster.startEmbedded(embeddedApp);
                 }
                 while (cluster.managers().size() < managers) {
                     cluster.addManager();
@@ -211,67 +225,71 @@ public final class FabricCluster implements AutoCloseable {
         }
     }
 
-    private final Plan plan;
+    private final Builder config;
     private final Network network;
     private final List<FabricNode> nodes = new CopyOnWriteArrayList<>();
-    private final Map<Role, Integer> numbers = new ConcurrentHashMap<>();
+    private final Map<Role, Integer> nodeCounts = new ConcurrentHashMap<>();
     private @Nullable JoinToken peerToken;
-    private @Nullable RestClient rest;
+    private @Nullable RestClient restClient;
 
-    private FabricCluster(Plan plan, Network network) {
-        this.plan = plan;
+    private FabricCluster(Builder config, Network network) {
+        this.config = config;
         this.network = network;
     }
 
-    /** @throws IllegalArgumentException if these are too few or too many */
-    public static Plan of(int managers, int peers) {
-        return new Plan(managers, peers);
+    /**
+     * Returns a builder for a cluster of the given size.
+     *
+     * @throws IllegalArgumentException if the number of managers or peers is out of range
+     */
+    public static Builder of(int managers, int peers) {
+        return new Builder(managers, peers);
     }
 
-    /** Returns the reason why there can be no cluster in containers here; empty if there can be one. */
-    public static Optional<String> whyNot() {
+    /** Returns the reason why a Docker cluster cannot run on this host, or empty if it can. */
+    public static Optional<String> unavailableReason() {
         return ContainerNetwork.whyNot(BuildVersion.text());
     }
 
     /**
-     * Skips the test that calls it where there can be no cluster in containers, and says why; with {@code
-     * -Dfabric.engine=required} it fails instead.
+     * Skips the calling test if Docker or the images are unavailable. With {@code -Dfabric.engine=required}, fails the
+     * test instead.
      */
-    public static void assumePossible() {
-        whyNot().ifPresent(ContainerNetwork::skip);
+    public static void assumeDockerAvailable() {
+        unavailableReason().ifPresent(ContainerNetwork::skip);
     }
 
-    /** Returns the name that marks all containers or namespaces of this cluster. */
+    /** Returns the ID that labels all containers or namespaces of this cluster. */
     public String id() {
         return network.id();
     }
 
-    /** Returns the network of a cluster in namespaces, to which a test adds routers and other hosts. */
+    /** Returns the network of a namespace-based cluster, so that a test can add routers and other hosts. */
     public LabNetwork network() {
         return (LabNetwork) network;
     }
 
-    /** Returns all managers, also those that do not run. */
+    /** Returns all managers, including stopped ones. */
     public List<FabricNode> managers() {
         return nodes.stream().filter(FabricNode::isManager).toList();
     }
 
-    /** Returns all peers, also those that do not run. */
+    /** Returns all peers, including stopped ones. */
     public List<FabricNode> peers() {
         return nodes.stream().filter(node -> !node.isManager()).toList();
     }
 
-    /** Returns all nodes, also those that do not run. */
+    /** Returns all nodes, including stopped ones. */
     public List<FabricNode> nodes() {
         return List.copyOf(nodes);
     }
 
-    /** Returns the nodes whose programs run. */
-    public List<FabricNode> running() {
+    /** Returns the nodes whose process is running. */
+    public List<FabricNode> runningNodes() {
         return nodes.stream().filter(FabricNode::isRunning).toList();
     }
 
-    /** Returns the first manager that runs. */
+    /** Returns the first running manager. */
     public FabricNode manager() {
         return managers().stream()
                 .filter(FabricNode::isRunning)
@@ -286,112 +304,120 @@ public final class FabricCluster implements AutoCloseable {
                 .orElseThrow(() -> new LabException("there is no node '" + name + "'"));
     }
 
-    /** Asks all nodes that run, some at a time; returns the answers in the order of the nodes. */
-    public <R> Map<FabricNode, R> onAll(Function<FabricNode, R> question) {
-        return Parallel.map(running(), question);
+    /** Applies a function to all running nodes in parallel and returns the results in node order. */
+    public <R> Map<FabricNode, R> mapNodes(Function<FabricNode, R> function) {
+        return Parallel.map(runningNodes(), function);
     }
 
-    /** Adds a machine for a node, named {@code m1} or {@code p1} and so on; nothing runs on it yet. */
-    public FabricNode prepare(Role role) {
-        int number = numbers.merge(role, 1, Integer::sum);
-        return prepare(role, network.add((role == Role.MGMT ? "m" : "p") + number, role, number));
+    /** Creates a node on a new machine without starting it. Nodes are named {@code m1}, {@code p1} and so on. */
+    public FabricNode createNode(Role role) {
+        int number = nodeCounts.merge(role, 1, Integer::sum);
+        return createNode(role, network.add((role == Role.MGMT ? "m" : "p") + number, role, number));
     }
 
-    /** Takes a machine of the test's own for a node of the same name; nothing runs on it yet. */
-    public FabricNode prepare(Role role, Machine machine) {
-        FabricNode node = new FabricNode(machine, role == Role.MGMT, plan);
+    /** Creates a node on the given machine without starting it. The node has the same name as the machine. */
+    public FabricNode createNode(Role role, Machine machine) {
+        FabricNode node = new FabricNode(machine, role == Role.MGMT, config);
         nodes.add(node);
-        nodes.sort(Comparator.comparing((FabricNode each) -> !each.isManager()).thenComparing(FabricNode::address));
+        nodes.sort(Comparator.comparing((FabricNode candidate) -> !candidate.isManager())
+                .thenComparing(FabricNode::address));
         return node;
     }
 
-    private void embed(Member member) {
-        List<Address> all = Stream.generate(() -> prepare(Role.MGMT).address())
-                .limit(plan.managers)
+    private void startEmbedded(EmbeddedApp embeddedApp) {
+        List<Address> addresses = Stream.generate(() -> createNode(Role.MGMT).address())
+                .limit(config.managers)
                 .toList();
-        nodes.forEach(node -> node.local().install(member.command(node.local(), all)));
+        nodes.forEach(node -> node.local().install(embeddedApp.command(node.local(), addresses)));
         restart(nodes);
     }
 
-    /** Founds the cluster, or lets one more manager join it with a token of its own. */
+    /** Bootstraps the cluster if it is empty; otherwise joins another manager with a single-use token. */
     public FabricNode addManager() {
         return addManager(nodes.isEmpty() ? null : createToken(Role.MGMT, 1));
     }
 
-    /** Lets one more manager join with this token. */
+    /** Adds a manager that joins with the given token, or bootstraps the cluster if the token is null. */
     public FabricNode addManager(@Nullable JoinToken token) {
-        return start(prepare(Role.MGMT), token, List.of());
+        return start(createNode(Role.MGMT), token, List.of());
     }
 
-    /** Adds a peer, with the token of this cluster's peers. */
+    /** Adds a peer that joins with the shared {@link #peerToken}. */
     public FabricNode addPeer() {
         return addPeer(peerToken());
     }
 
-    /** Adds a peer on a machine of the test's own, and returns once it reaches a manager. */
+    /** Adds a peer on the given machine and waits until it can ping a manager. */
     public FabricNode addPeer(Machine machine) {
-        FabricNode peer = start(prepare(Role.PEER, machine), peerToken(), List.of());
+        FabricNode peer = start(createNode(Role.PEER, machine), peerToken(), List.of());
         machine.awaitAnswer(manager().v4());
         return peer;
     }
 
     /**
-     * Adds a peer with this token. From its first moment on it asks a manager for an echo.
+     * Adds a peer that joins with the given token and pings a manager from the moment it starts.
      *
-     * @throws NodeFailure if it is refused, with what the peer said; it is no node of this cluster then
+     * @throws NodeStartupException if the join is rejected; the message includes the peer's output, and the peer is not
+     *     added
      */
     public FabricNode addPeer(JoinToken token) {
         return addPeer(token, List.of(manager()));
     }
 
-    /** Adds a peer that asks these nodes for an echo from its first moment on, for its {@link FabricNode#joinTimes}. */
-    public FabricNode addPeer(JoinToken token, List<FabricNode> asked) {
+    /**
+     * Adds a peer that pings the given nodes from the moment it starts, to measure its {@link FabricNode#joinTimings}.
+     */
+    public FabricNode addPeer(JoinToken token, List<FabricNode> pingTargets) {
         return start(
-                prepare(Role.PEER), token, asked.stream().map(FabricNode::v4).toList());
+                createNode(Role.PEER),
+                token,
+                pingTargets.stream().map(FabricNode::v4).toList());
     }
 
-    /** Adds this many peers, some at a time, with the token of this cluster's peers. */
+    /** Adds {@code count} peers in parallel, using the shared {@link #peerToken}. */
     public List<FabricNode> addPeers(int count) {
         return count == 0 ? List.of() : addPeers(count, peerToken());
     }
 
-    /** Adds this many peers with this token, some at a time. */
+    /** Adds {@code count} peers in parallel, using the given token. */
     public List<FabricNode> addPeers(int count, JoinToken token) {
-        // A start keeps a processor busy, so more at once would only make each one look slow. An engine waits a lot.
-        int width = Runtime.getRuntime().availableProcessors() * (plan.engine == Engine.DOCKER ? 2 : 1);
-        List<Integer> each = IntStream.range(0, count).boxed().toList();
-        return List.copyOf(Parallel.map(each, width, number -> addPeer(token)).values());
+        // Each startup saturates one CPU, so more parallelism would only inflate join times. Docker startups also spend
+        // much time waiting.
+        int parallelism = Runtime.getRuntime().availableProcessors() * (config.engine == Engine.DOCKER ? 2 : 1);
+        List<Integer> indexes = IntStream.range(0, count).boxed().toList();
+        return List.copyOf(
+                Parallel.map(indexes, parallelism, number -> addPeer(token)).values());
     }
 
-    private FabricNode start(FabricNode node, @Nullable JoinToken token, List<Address> asked) {
+    private FabricNode start(FabricNode node, @Nullable JoinToken token, List<Address> pingTargets) {
         try {
-            node.begin(token);
-            if (!asked.isEmpty()) {
-                node.watchJoin(asked);
+            node.launch(token);
+            if (!pingTargets.isEmpty()) {
+                node.startJoinTimer(pingTargets);
             }
-            node.awaitUp();
+            node.awaitReady();
         } catch (LabException e) {
             nodes.remove(node);
             throw e;
         }
-        plan.progress.accept(node + " is up");
+        config.progress.accept(node + " is up");
         return node;
     }
 
-    /** Starts nodes again at once, since no manager serves before there is a majority; returns once all are up. */
-    public void restart(List<FabricNode> killed) {
-        killed.forEach(FabricNode::resume);
-        killed.forEach(FabricNode::awaitUp);
+    /** Restarts the nodes together and waits until all are ready. A manager is not ready until there is a quorum. */
+    public void restart(List<FabricNode> stoppedNodes) {
+        stoppedNodes.forEach(FabricNode::relaunch);
+        stoppedNodes.forEach(FabricNode::awaitReady);
     }
 
-    /** Removes a node from the cluster, and returns once its program has ended. */
+    /** Removes a node from the cluster and waits for its process to exit. */
     public void remove(FabricNode node) {
-        ask("node", "remove", node.name(), "--keep-token");
+        runCliJson("node", "remove", node.name(), "--keep-token");
         node.machine().awaitEnd();
         nodes.remove(node);
     }
 
-    /** Returns the token of this cluster's peers. */
+    /** Returns the join token shared by this cluster's peers, creating it on first use. */
     public synchronized JoinToken peerToken() {
         if (peerToken == null) {
             peerToken = createToken(Role.PEER, TOKEN_USES);
@@ -399,7 +425,12 @@ public final class FabricCluster implements AutoCloseable {
         return peerToken;
     }
 
-    /** Creates a token for this many joins within a day, 0 for any number; with more options of {@code token create}. */
+    /**
+     * Creates a join token that is valid for 24 hours.
+     *
+     * @param uses the maximum number of joins, or 0 for unlimited
+     * @param options additional options for {@code fabric token create}
+     */
     public JoinToken createToken(Role role, int uses, String... options) {
         List<String> command = Shell.words(
                 "token",
@@ -411,18 +442,21 @@ public final class FabricCluster implements AutoCloseable {
                 "--uses",
                 uses == 0 ? "unlimited" : uses,
                 List.of(options));
-        return JoinToken.of(ask(command.toArray(String[]::new)));
+        return JoinToken.of(runCliJson(command.toArray(String[]::new)));
     }
 
-    /** Runs a {@code fabric} command at the managers in turn until one answers, for 90 s: a leader may be missing. */
-    public JsonNode ask(String... arguments) {
+    /**
+     * Runs a {@code fabric} command on a manager and returns its JSON output. Retries on each manager in turn for 90 s,
+     * because there may be no leader.
+     */
+    public JsonNode runCliJson(String... arguments) {
         long start = System.nanoTime();
-        for (int turn = 0; ; turn++) {
-            FabricNode asked = managers().get(turn % managers().size());
+        for (int attempt = 0; ; attempt++) {
+            FabricNode target = managers().get(attempt % managers().size());
             try {
-                return (asked.isRunning() ? asked : manager()).ask(arguments);
+                return (target.isRunning() ? target : manager()).runCliJson(arguments);
             } catch (LabException e) {
-                if (Times.since(start).compareTo(PATIENCE) > 0
+                if (Times.since(start).compareTo(TIMEOUT) > 0
                         || managers().stream().noneMatch(FabricNode::isRunning)) {
                     throw e;
                 }
@@ -430,102 +464,107 @@ public final class FabricCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the first admin's client, which starts no program for a request; not for containers. */
-    public synchronized RestClient rest() {
-        if (rest == null) {
+    /**
+     * Returns a REST client with the initial admin's credential. Unlike the CLI, it does not start a process per
+     * request. Not supported for containers.
+     */
+    public synchronized RestClient restClient() {
+        if (restClient == null) {
             LocalMachine first = node("m1").local();
-            Path operator = Trees.write(
+            Path credentialFile = Trees.write(
                     network.folder().resolve("operator.json"),
                     Trees.read(first.seen(first.data().resolve("operator.json")), 0));
-            rest = new RestClient((LocalMachine) network.add("client", Role.MGMT, MAX_NODES), operator, this::managers);
+            restClient = new RestClient(
+                    (LocalMachine) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
         }
-        return rest;
+        return restClient;
     }
 
-    /** Returns {@code HOST:PORT} of every manager's REST interface. */
-    public List<String> apis() {
-        return managers().stream().map(FabricNode::api).toList();
+    /** Returns the REST API address ({@code HOST:PORT}) of every manager. */
+    public List<String> apiAddresses() {
+        return managers().stream().map(FabricNode::apiAddress).toList();
     }
 
-    /** Returns a client of the first admin in this process, which reaches managers that are plain processes. */
-    public ControlClient operator() {
+    /** Returns an in-process client with the initial admin's credential, for managers that run as plain processes. */
+    public ControlClient adminClient() {
         try {
             ControlClient client =
                     ManagerClients.forOperator(node("m1").local().data().resolve("operator.json"));
-            client.setManagers(apis());
+            client.setManagers(apiAddresses());
             return client;
         } catch (IOException e) {
             throw new LabException("cannot read the operator's file: " + e.getMessage(), e);
         }
     }
 
-    /** Returns the manager that leads now. */
+    /** Returns the current Raft leader, waiting for an election if necessary. */
     public FabricNode leader() {
         return node(Await.value(
-                "a leader", () -> ask("status").path("leader").path("name").stringValueOpt()));
+                "a leader",
+                () -> runCliJson("status").path("leader").path("name").stringValueOpt()));
     }
 
-    /** Returns the public WireGuard keys of both planes by which the managers know a node. */
-    public Set<String> keys(FabricNode node) {
-        return keys(ask("node", "show", node.name()));
+    /** Returns the WireGuard public keys that the managers have recorded for a node's main and spare interfaces. */
+    public Set<String> publicKeys(FabricNode node) {
+        return publicKeys(runCliJson("node", "show", node.name()));
     }
 
-    /** Returns the keys in an answer about a node. */
-    public static Set<String> keys(JsonNode shown) {
+    /** Extracts the WireGuard public keys from the JSON representation of a node. */
+    public static Set<String> publicKeys(JsonNode nodeJson) {
         return Set.of(
-                shown.at("/keys/main").asString("main?"),
-                shown.at("/keys/spare").asString("spare?"));
+                nodeJson.at("/keys/main").asString("main?"),
+                nodeJson.at("/keys/spare").asString("spare?"));
     }
 
-    /** Gives a node new keys; returns once all nodes know only those. */
-    public void rotate(FabricNode node) {
-        String before = node.key();
-        ask("node", "rotate", node.name());
-        // The main plane gets its key last, and a look at it leaves the processors to the nodes.
+    /** Rotates a node's WireGuard keys and waits until all nodes use only the new keys. */
+    public void rotateKeys(FabricNode node) {
+        String oldKey = node.publicKey();
+        runCliJson("node", "rotate", node.name());
+        // The main interface is rekeyed last. Polling it first is cheap and leaves the CPU to the nodes.
         Await.until(
                 node + " has new keys and is at rest",
-                () -> !node.key().equals(before)
-                        && !ask("node", "show", node.name()).hasNonNull("rotation"));
+                () -> !node.publicKey().equals(oldKey)
+                        && !runCliJson("node", "show", node.name()).hasNonNull("rotation"));
     }
 
-    /** Waits until each manager answers itself, with the same state and a vote; returns the revision and digest. */
-    public String awaitOneState() {
+    /** Waits until every manager is a voter and reports the same state, then returns the revision and digest. */
+    public String awaitConsistentState() {
         return Await.value("all managers hold the same state", () -> {
             Set<String> states =
-                    new HashSet<>(Parallel.map(managers(), this::state).values());
+                    new HashSet<>(Parallel.map(managers(), this::stateSummary).values());
             return states.size() == 1
                     ? states.stream().filter(state -> !state.isEmpty()).findAny()
                     : Optional.empty();
         });
     }
 
-    private String state(FabricNode manager) {
-        JsonNode status = manager.ask("status");
-        boolean takesPart = status.at("/manager/name").asString("").equals(manager.name())
+    private String stateSummary(FabricNode manager) {
+        JsonNode status = manager.runCliJson("status");
+        boolean ready = status.at("/manager/name").asString("").equals(manager.name())
                 && status.path("voters").size() == managers().size();
-        return takesPart
+        return ready
                 ? "revision %s, digest %.12s"
                         .formatted(
                                 status.path("revision"), status.path("digest").asString(""))
                 : "";
     }
 
-    /** Waits until every node that runs reaches every other, for at most 90 s plus 3 s per node. */
-    public Reachability awaitMesh() {
-        return Reachability.await(running(), PATIENCE.plusSeconds(3L * nodes.size()));
+    /** Waits until every running node can ping every other node, for at most 90 s plus 3 s per node. */
+    public MeshReachability awaitMesh() {
+        return MeshReachability.await(runningNodes(), TIMEOUT.plusSeconds(3L * nodes.size()));
     }
 
-    /** Returns the folder with the logs of the nodes; those of containers are there after {@link #close}. */
-    public Path logs() {
+    /** Returns the directory that contains the node logs. Container logs are written only by {@link #close}. */
+    public Path logDirectory() {
         return network.logs();
     }
 
-    /** Returns what is left of this cluster; nothing after {@link #close}. */
-    public List<String> leftovers() {
+    /** Returns the resources of this cluster that still exist. The list should be empty after {@link #close}. */
+    public List<String> leakedResources() {
         return network.leftovers();
     }
 
-    /** Removes the cluster, also a node that another thread is about to add. */
+    /** Stops and removes the cluster, including any node that another thread is still adding. */
     @Override
     public void close() {
         network.close();

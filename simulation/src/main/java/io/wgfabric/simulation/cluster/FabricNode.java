@@ -26,37 +26,39 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A manager or a peer of a {@link FabricCluster}, on a machine of its own. It keeps its data when its program is killed
- * and started again. Blocking; thread-safe, one fault at a time.
+ * A manager or peer of a {@link FabricCluster}, running on its own machine. Its data survives a kill and restart.
+ * Methods block and are thread-safe, but inject only one fault at a time.
  */
 public final class FabricNode {
-    /** The interface of the main plane. */
+    /** The name of the main WireGuard interface. */
     public static final String INTERFACE = "wgf0";
 
-    private static final Pattern SERVES =
+    private static final Pattern READY_PATTERN =
             Pattern.compile("is up\\.|has joined cluster|serves again|Joined cluster|starts again");
 
     private final Machine machine;
     private final boolean manager;
-    private final FabricCluster.Plan plan;
+    private final FabricCluster.Builder config;
     private volatile String name;
-    private int lives = 1;
+    private int incarnation = 1;
     private volatile List<Address> addresses = List.of();
-    private volatile Instant started = Instant.EPOCH;
-    private volatile String timesFile = "";
+    private volatile Instant startTime = Instant.EPOCH;
+    private volatile String timingsFile = "";
 
-    FabricNode(Machine machine, boolean manager, FabricCluster.Plan plan) {
+    FabricNode(Machine machine, boolean manager, FabricCluster.Builder config) {
         this.machine = machine;
         this.manager = manager;
-        this.plan = plan;
+        this.config = config;
         name = machine.name();
         if (machine instanceof LocalMachine local && !isEmbedded()) {
             local.install(
-                    plan.launcher == null ? Jvm.fabric(plan.java) : Jvm.launcher(plan.launcher.toString(), List.of()));
+                    config.launcher == null
+                            ? JvmCommands.fabric(config.jvmOptions)
+                            : JvmCommands.launcher(config.launcher.toString(), List.of()));
         }
     }
 
-    /** Returns its name in the cluster. */
+    /** Returns the node's name in the cluster. */
     public String name() {
         return name;
     }
@@ -69,109 +71,113 @@ public final class FabricNode {
         return machine;
     }
 
-    /** Returns its machine, which must be a process or a network namespace. */
+    /** Returns the node's machine, which must be a plain process or a network namespace. */
     public LocalMachine local() {
         return (LocalMachine) machine;
     }
 
-    /** Returns its machine, which must be a network namespace. */
+    /** Returns the node's machine, which must be a network namespace. */
     public LabHost host() {
         return (LabHost) machine;
     }
 
-    /** Returns its address below the overlay. */
+    /** Returns the node's underlay address. */
     public Address address() {
         return machine.address();
     }
 
-    /** Returns {@code HOST:PORT} of a manager's REST interface. */
-    public String api() {
+    /** Returns the REST API address ({@code HOST:PORT}) of this manager. */
+    public String apiAddress() {
         return address() + ":" + ServerSettings.DEFAULT_PORT;
     }
 
     /**
-     * Starts it as a new node, and does not wait for it.
+     * Starts the process as a new node without waiting for it to be ready.
      *
-     * @param token null for a manager that founds the cluster
-     * @param options more options of the command
+     * @param token the join token, or null for a manager that bootstraps the cluster
+     * @param options additional command-line options
      */
-    public void begin(@Nullable JoinToken token, String... options) {
+    public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {
             arguments.addAll(Shell.words("--advertise", address()));
         }
-        if (manager && plan.engine == FabricCluster.Engine.PROCESS) {
+        if (manager && config.engine == FabricCluster.Engine.PROCESS) {
             arguments.addAll(Shell.words("--bind", address()));
         }
-        if (manager && !plan.hasTunnels()) {
+        if (manager && !config.hasTunnels()) {
             arguments.add("--no-tunnel");
         }
         Map<String, String> environment = token == null ? Map.of() : Map.of("FABRIC_TOKEN", token.text());
-        machine.start(environment, Shell.words(noun(), token == null ? "init" : "join", "--name", name, arguments));
-        started = Instant.now();
+        machine.start(
+                environment, Shell.words(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
+        startTime = Instant.now();
     }
 
     private boolean isEmbedded() {
-        return manager && plan.member != null;
+        return manager && config.embeddedApp != null;
     }
 
-    private String noun() {
+    private String subcommand() {
         return manager ? "server" : "peer";
     }
 
-    /** Starts it again from its disk, and does not wait for it: no manager serves before a majority does. */
-    public void resume(String... options) {
-        machine.start(Map.of(), Shell.words(isEmbedded() ? List.of() : List.of(noun(), "run"), List.of(options)));
+    /**
+     * Restarts the node from its data directory without waiting, because a manager is not ready until there is a
+     * quorum.
+     */
+    public void relaunch(String... options) {
+        machine.start(Map.of(), Shell.words(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
-    /** Starts it again after {@link #kill}, and returns once it is up. */
+    /** Restarts the node after {@link #kill} and waits until it is ready. */
     public void restart() {
-        resume();
-        awaitUp();
+        relaunch();
+        awaitReady();
     }
 
     /**
-     * Waits until its program says that it serves, and its tunnel has addresses.
+     * Waits until the process prints its ready message and the tunnel has addresses.
      *
-     * @throws NodeFailure if the program ends, or that takes longer than three minutes
+     * @throws NodeStartupException if the process exits or is not ready within three minutes
      */
-    public void awaitUp() {
-        Pattern serves = isEmbedded() ? plan.serves : SERVES;
+    public void awaitReady() {
+        Pattern readyPattern = isEmbedded() ? config.readyPattern : READY_PATTERN;
         boolean inTime = Await.holds(
                 Await.LIMIT,
                 () -> !isRunning()
-                        || (serves.matcher(machine.output()).find()
+                        || (readyPattern.matcher(machine.output()).find()
                                 && (isEmbedded()
-                                        || !plan.hasTunnels()
-                                        || !overlay().isEmpty())));
+                                        || !config.hasTunnels()
+                                        || !overlayAddresses().isEmpty())));
         OptionalInt status = machine.exitStatus();
         if (!inTime || status.isPresent()) {
-            String how = status.isPresent() ? "ended with exit status " + status.getAsInt() : "does not come up";
-            throw new NodeFailure(this, how + ": " + String.join("", lastWords(1)));
+            String reason = status.isPresent() ? "ended with exit status " + status.getAsInt() : "does not come up";
+            throw new NodeStartupException(this, reason + ": " + String.join("", tailOutput(1)));
         }
     }
 
-    /** Empties its disk. The node that begins on its machine next has another name. */
+    /** Deletes the node's data directory. The next node launched on this machine gets a different name. */
     public synchronized void wipe() {
         local().note("the disk is empty now");
         Trees.delete(local().data());
-        name = machine.name() + "-" + ++lives;
+        name = machine.name() + "-" + ++incarnation;
         addresses = List.of();
     }
 
-    /** Returns the last lines that its program has printed since its start. */
-    public List<String> lastWords(int count) {
+    /** Returns the last {@code count} non-blank lines that the process has printed since it started. */
+    public List<String> tailOutput(int count) {
         List<String> lines =
                 machine.output().lines().filter(line -> !line.isBlank()).toList();
         return lines.subList(Math.max(0, lines.size() - count), lines.size());
     }
 
     /**
-     * Runs a {@code fabric} command on its machine, with its own credential, and returns what that prints.
+     * Runs a {@code fabric} command on the node's machine with the node's credential and returns the output.
      *
-     * @throws LabException if it fails
+     * @throws LabException if the command fails
      */
-    public String fabric(Object... arguments) {
+    public String runCli(Object... arguments) {
         Shell.Result result = machine.runProgram(Shell.words(arguments));
         if (!result.ok()) {
             throw new LabException(
@@ -180,101 +186,104 @@ public final class FabricNode {
         return result.out();
     }
 
-    /** Runs a {@code fabric} command that answers in JSON: {@code ask("node", "list")}. A manager asks itself first. */
-    public JsonNode ask(String... arguments) {
-        return RestClient.tree(fabric(List.of(arguments), "-o", "json"));
+    /**
+     * Runs a {@code fabric} command and parses its JSON output, e.g. {@code runCliJson("node", "list")}. A manager
+     * queries itself first.
+     */
+    public JsonNode runCliJson(String... arguments) {
+        return RestClient.parseJson(runCli(List.of(arguments), "-o", "json"));
     }
 
-    /** Returns its overlay addresses, as they are on its WireGuard interfaces now; empty while it has none. */
-    public List<Address> overlay() {
+    /** Returns the overlay addresses currently assigned to the node's WireGuard interfaces, if any. */
+    public List<Address> overlayAddresses() {
         return machine.interfaces().stream()
-                .filter(each -> each.name().startsWith("wgf"))
-                .flatMap(each -> each.addresses().stream())
+                .filter(iface -> iface.name().startsWith("wgf"))
+                .flatMap(iface -> iface.addresses().stream())
                 .distinct()
                 .sorted()
                 .toList();
     }
 
-    /** Returns its overlay address of IPv4; the first call waits until it has one. */
+    /** Returns the node's IPv4 overlay address. The first call waits until one is assigned. */
     public Address v4() {
-        return known(true);
+        return awaitOverlayAddress(true);
     }
 
-    /** Returns its overlay address of IPv6; the first call waits until it has one. */
+    /** Returns the node's IPv6 overlay address. The first call waits until one is assigned. */
     public Address v6() {
-        return known(false);
+        return awaitOverlayAddress(false);
     }
 
-    private Address known(boolean v4) {
+    private Address awaitOverlayAddress(boolean v4) {
         return Await.value(this + " has an overlay address", () -> {
             if (addresses.size() < 2) {
-                addresses = overlay();
+                addresses = overlayAddresses();
             }
             return addresses.stream().filter(address -> address.isV4() == v4).findFirst();
         });
     }
 
-    /** Returns the public key of its main plane; empty while it has none. */
-    public String key() {
+    /** Returns the public key of the main interface, or an empty string if it has none yet. */
+    public String publicKey() {
         return run("wg", "show", INTERFACE, "public-key").out().strip();
     }
 
-    /** Returns the networks that it sends straight to another node on the main plane. */
-    public List<Prefix> allowed(FabricNode other) {
-        String entry = other.key() + "\t";
+    /** Returns the WireGuard allowed IPs of the given peer on the main interface. */
+    public List<Prefix> allowedIps(FabricNode peer) {
+        String linePrefix = peer.publicKey() + "\t";
         return run("wg", "show", INTERFACE, "allowed-ips")
                 .out()
                 .lines()
-                .filter(line -> line.startsWith(entry) && !line.endsWith("(none)"))
-                .flatMap(line -> Stream.of(line.substring(entry.length()).split(" ", -1)))
+                .filter(line -> line.startsWith(linePrefix) && !line.endsWith("(none)"))
+                .flatMap(line -> Stream.of(line.substring(linePrefix.length()).split(" ", -1)))
                 .map(Prefix::parse)
                 .toList();
     }
 
-    /** Returns whether it sends packets for another node straight there, and not through a relay. */
-    public boolean isDirect(FabricNode other) {
-        return allowed(other).contains(other.v4().toPrefix());
+    /** Returns whether this node sends packets to the given peer directly rather than through a relay. */
+    public boolean isDirect(FabricNode peer) {
+        return allowedIps(peer).contains(peer.v4().toPrefix());
     }
 
-    /** Starts to send echo requests. */
-    public Flow echo(Address target, Duration interval) {
+    /** Starts pinging the target continuously. */
+    public Flow startPing(Address target, Duration interval) {
         return new Flow(machine, target, interval);
     }
 
-    public Flow echo(Address target) {
-        return echo(target, Flow.INTERVAL);
+    public Flow startPing(Address target) {
+        return startPing(target, Flow.INTERVAL);
     }
 
-    void watchJoin(List<Address> targets) {
+    void startJoinTimer(List<Address> targets) {
         try {
-            timesFile = JoinTimes.watch(machine, targets);
+            timingsFile = JoinTimings.startRecording(machine, targets);
         } catch (LabException e) {
-            // The peer was refused and has ended: the caller hears that reason, and there are no times.
+            // The peer was rejected and has exited. The caller reports that error; there are no timings.
         }
     }
 
-    /** Returns the times of a peer's join, once every node that it asked has answered. */
-    public JoinTimes joinTimes() {
-        return Await.value(this + " has joined, with an answer", () -> JoinTimes.parse(machine.read(timesFile)));
+    /** Returns this peer's join timings, waiting until every pinged node has replied. */
+    public JoinTimings joinTimings() {
+        return Await.value(this + " has joined, with an answer", () -> JoinTimings.parse(machine.read(timingsFile)));
     }
 
-    /** Returns when it began as a new node. */
-    public Instant started() {
-        return started;
+    /** Returns the time at which the node was launched as a new node. */
+    public Instant startTime() {
+        return startTime;
     }
 
-    /** Returns its processes, {@code java} and {@code wireguard-go} among them. */
-    public List<ProcessUse> processes() {
+    /** Returns the resource usage of the node's processes, including {@code java} and {@code wireguard-go}. */
+    public List<ProcessUse> processUsage() {
         return ProcessUse.on(machine);
     }
 
-    // The rest is done by its machine, which says what each means.
+    // The remaining methods delegate to the machine; see there for documentation.
 
     public Shell.Result run(String... command) {
         return machine.run(command);
     }
 
-    public Shell.Result require(String... command) {
+    public Shell.Result runChecked(String... command) {
         return machine.require(command);
     }
 
@@ -290,8 +299,8 @@ public final class FabricNode {
         return machine.isRunning();
     }
 
-    public void favour(int peers) {
-        machine.favour(peers);
+    public void setCpuWeight(int weight) {
+        machine.favour(weight);
     }
 
     public void kill() {
@@ -306,11 +315,11 @@ public final class FabricNode {
         machine.unpause();
     }
 
-    public void cut() {
+    public void disconnect() {
         machine.cut();
     }
 
-    public void heal() {
+    public void reconnect() {
         machine.heal();
     }
 

@@ -5,14 +5,14 @@ import tools.jackson.databind.JsonNode;
 /**
  * A token with which nodes join a cluster.
  *
- * @param id the name of the token, by which it is revoked
- * @param text the secret; shown nowhere
+ * @param id the token ID, used to revoke it
+ * @param text the secret, which {@code toString} omits
  */
 public record JoinToken(String id, String text) {
-    /** Reads the answer to a request for a token. */
-    public static JoinToken of(JsonNode answer) {
+    /** Parses the response to a token creation request. */
+    public static JoinToken of(JsonNode response) {
         return new JoinToken(
-                answer.path("id").asString(""), answer.path("token").asString(""));
+                response.path("id").asString(""), response.path("token").asString(""));
     }
 
     @Override

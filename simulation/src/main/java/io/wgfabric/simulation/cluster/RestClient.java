@@ -26,22 +26,25 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Asks managers over REST, from a machine beside them. Thread-safe; calls block for as long as a request may take. */
+/**
+ * Sends REST requests to the managers from a machine on the test network. Thread-safe. Calls block for up to the
+ * request timeout.
+ */
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** The time by which a reply may be late before the request counts as unanswered. */
+    /** Extra time allowed for the proxy to report a result before the request counts as timed out. */
     private static final long GRACE_MILLIS = 5_000;
 
     /**
      * A request to one manager.
      *
-     * @param manager {@code HOST:PORT}
+     * @param manager the manager's {@code HOST:PORT}
      * @param key the idempotency key
-     * @param body JSON; null for none
-     * @param operator whether the operator's credential goes along
+     * @param body the JSON body, or null for none
+     * @param operator whether to send the operator credential
      */
-    record Ask(
+    record Request(
             long id,
             String manager,
             String method,
@@ -51,114 +54,129 @@ public final class RestClient {
             boolean operator,
             long timeoutMillis) {}
 
-    /** The end of a request. */
-    public enum End {
-        /** The request was answered. */
+    /** How a request completed. */
+    public enum Completion {
+        /** A response was received. */
         ANSWERED,
-        /** No connection was made, so nothing was done. */
+        /** The connection failed, so the request definitely had no effect. */
         NOT_CONNECTED,
-        /** Neither of these: the request may have been done. */
+        /** No response was received, so the request may or may not have taken effect. */
         NO_ANSWER
     }
 
-    /** @param status the HTTP status, 0 without an answer */
-    public record Reply(long id, End end, int status, String body) {}
+    /**
+     * The result of a request.
+     *
+     * @param status the HTTP status, or 0 if no response was received
+     */
+    public record Response(long id, Completion end, int status, String body) {}
 
     private final LocalMachine machine;
     private final Supplier<List<FabricNode>> managers;
     private final PrintStream out;
-    private final AtomicLong ids = new AtomicLong();
-    private final Map<Long, CompletableFuture<Reply>> waiting = new ConcurrentHashMap<>();
+    private final AtomicLong requestIds = new AtomicLong();
+    private final Map<Long, CompletableFuture<Response>> pending = new ConcurrentHashMap<>();
 
-    RestClient(LocalMachine machine, Path operator, Supplier<List<FabricNode>> managers) {
+    RestClient(LocalMachine machine, Path credentialFile, Supplier<List<FabricNode>> managers) {
         this.machine = machine;
         this.managers = managers;
         if (machine instanceof LabHost host) {
             Links.giveUpSoon(host);
         }
-        Process relay = machine.converse(Jvm.main(RestRelay.class, operator));
-        out = new PrintStream(relay.getOutputStream(), true, StandardCharsets.UTF_8);
-        Thread reader = new Thread(() -> read(relay), "rest-replies");
+        Process proxy = machine.converse(JvmCommands.forMainClass(RestProxy.class, credentialFile));
+        out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
+        Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
         reader.setDaemon(true);
         reader.start();
     }
 
-    private void read(Process relay) {
-        try (BufferedReader in = relay.inputReader(StandardCharsets.UTF_8)) {
+    private void readResponses(Process proxy) {
+        try (BufferedReader in = proxy.inputReader(StandardCharsets.UTF_8)) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
-                Reply reply = Json.mapper().readValue(line, Reply.class);
-                Optional.ofNullable(waiting.get(reply.id())).ifPresent(asked -> asked.complete(reply));
+                Response response = Json.mapper().readValue(line, Response.class);
+                Optional.ofNullable(pending.get(response.id())).ifPresent(future -> future.complete(response));
             }
         } catch (IOException e) {
-            // The relay has ended, which the next request finds.
+            // The proxy has exited. The next request reports the error.
         }
     }
 
     /**
-     * Asks one manager once; as the admin, unless it is a join.
+     * Sends one request to one manager, without retries. All requests except joins use the admin credential.
      *
-     * @param key the request id
-     * @param body any JSON value; null for none
+     * @param idempotencyKey the idempotency key
+     * @param body any JSON value, or null for none
      */
-    public Reply ask(FabricNode manager, String method, String path, String key, @Nullable Object body) {
-        long id = ids.incrementAndGet();
-        String text = body == null ? null : Json.mapper().writeValueAsString(body);
-        CompletableFuture<Reply> asked = new CompletableFuture<>();
-        waiting.put(id, asked);
+    public Response send(FabricNode manager, String method, String path, String idempotencyKey, @Nullable Object body) {
+        long id = requestIds.incrementAndGet();
+        String json = body == null ? null : Json.mapper().writeValueAsString(body);
+        CompletableFuture<Response> future = new CompletableFuture<>();
+        pending.put(id, future);
         out.println(Json.mapper()
-                .writeValueAsString(new Ask(
-                        id, manager.api(), method, path, key, text, !path.equals("/v1/join"), TIMEOUT.toMillis())));
+                .writeValueAsString(new Request(
+                        id,
+                        manager.apiAddress(),
+                        method,
+                        path,
+                        idempotencyKey,
+                        json,
+                        !path.equals("/v1/join"),
+                        TIMEOUT.toMillis())));
         if (out.checkError()) {
             throw new LabException("the client on " + machine + " has ended");
         }
-        Reply late = new Reply(id, End.NO_ANSWER, 0, "the relay gave no reply");
-        Reply reply = asked.completeOnTimeout(late, TIMEOUT.toMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
+        Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "the relay gave no reply");
+        Response response = future.completeOnTimeout(
+                        timeoutResponse, TIMEOUT.toMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
-        waiting.remove(id);
-        return reply;
+        pending.remove(id);
+        return response;
     }
 
-    /** Returns what a manager shows at a path; empty if it does not answer. */
-    public Optional<JsonNode> look(FabricNode manager, String path) {
+    /** Sends a GET request to one manager and returns the body, or empty unless the status is 200. */
+    public Optional<JsonNode> get(FabricNode manager, String path) {
         return Optional.of(manager)
-                .filter(asked -> asked.local().isAwake())
-                .map(asked -> ask(asked, "GET", path, "-", null))
-                .filter(reply -> reply.status() == 200)
-                .map(reply -> tree(reply.body()));
+                .filter(node -> node.local().isAwake())
+                .map(node -> send(node, "GET", path, "-", null))
+                .filter(response -> response.status() == 200)
+                .map(response -> parseJson(response.body()));
     }
 
-    /** Returns what the first manager that answers shows at a path; a missing node if none does. */
-    public JsonNode look(String path) {
+    /**
+     * Sends a GET request to each manager in turn and returns the first successful body, or a missing node if all fail.
+     */
+    public JsonNode get(String path) {
         return managers.get().stream()
-                .flatMap(manager -> look(manager, path).stream())
+                .flatMap(manager -> get(manager, path).stream())
                 .findFirst()
                 .orElse(Json.mapper().missingNode());
     }
 
     /**
-     * Asks managers in turn, under one request id, until one decides.
+     * Retries a request on each manager in turn, with one idempotency key, until there is a definite response.
      *
-     * @throws LabException if it is refused, or none decides within three minutes
+     * @throws LabException if the request is rejected or times out after three minutes
      */
-    public JsonNode decide(String method, String path, @Nullable Object body) {
-        String key = UUID.randomUUID().toString();
-        // A look at one thing may be answered from an old state; a quorum at risk is one that soon is not.
-        Set<Integer> later = method.equals("GET") ? Set.of(404, 429) : Set.of(409, 429);
-        Reply decided = Await.value(
+    public JsonNode sendWithRetry(String method, String path, @Nullable Object body) {
+        String idempotencyKey = UUID.randomUUID().toString();
+        // A 404 may come from a stale read, and a 409 for a quorum at risk is temporary.
+        Set<Integer> retryableStatuses = method.equals("GET") ? Set.of(404, 429) : Set.of(409, 429);
+        Response finalResponse = Await.value(
                 method + " " + path + " is decided",
                 () -> managers.get().stream()
                         .filter(FabricNode::isRunning)
-                        .map(manager -> ask(manager, method, path, key, body))
-                        .filter(reply ->
-                                reply.end() == End.ANSWERED && reply.status() < 500 && !later.contains(reply.status()))
+                        .map(manager -> send(manager, method, path, idempotencyKey, body))
+                        .filter(response -> response.end() == Completion.ANSWERED
+                                && response.status() < 500
+                                && !retryableStatuses.contains(response.status()))
                         .findFirst());
-        if (decided.status() >= 300) {
-            throw new LabException(method + " " + path + " was refused: " + decided.body());
+        if (finalResponse.status() >= 300) {
+            throw new LabException(method + " " + path + " was refused: " + finalResponse.body());
         }
-        return tree(decided.body());
+        return parseJson(finalResponse.body());
     }
 
-    public static JsonNode tree(String json) {
+    public static JsonNode parseJson(String json) {
         try {
             return Json.mapper().readTree(json);
         } catch (JacksonException e) {

@@ -1,4 +1,7 @@
-/** A fabric of real programs under the control of a test. Begin with {@link io.wgfabric.simulation.cluster.FabricCluster}. */
+/**
+ * Runs a cluster of real processes under the control of a test. The entry point is
+ * {@link io.wgfabric.simulation.cluster.FabricCluster}.
+ */
 @NullMarked
 package io.wgfabric.simulation.cluster;
 

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.Jvm;
-import io.wgfabric.simulation.cluster.NodeFailure;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.Times;
@@ -43,15 +43,15 @@ final class Lab {
         long start = System.nanoTime();
         console.line(console.bold("fabric lab") + "  " + plan.managers() + " managers and " + plan.peers()
                 + " peers, each in a " + (containers ? "container" : "network namespace") + " of its own");
-        if (containers && FabricCluster.whyNot().isPresent()) {
+        if (containers && FabricCluster.unavailableReason().isPresent()) {
             report.step(console, "preparation", this::makeImages);
         }
         FabricCluster fabric = FabricCluster.of(plan.managers(), plan.peers() + 1)
-                .on(containers ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
-                .java(List.of("-XX:TieredStopAtLevel=1"))
-                .logs(Trees.TEMPORARY)
-                .progress(this::say)
-                .open();
+                .withEngine(containers ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
+                .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
+                .withLogDirectory(Trees.TEMPORARY)
+                .withProgressListener(this::say)
+                .startEmpty();
         prepared = true;
         Thread interrupted = new Thread(() -> removeInterrupted(fabric), "lab-interrupted");
         Runtime.getRuntime().addShutdownHook(interrupted);
@@ -62,15 +62,16 @@ final class Lab {
         }
         report.step(console, "clean-up", () -> {
             fabric.close();
-            return report.check("nothing is left behind", fabric.leftovers().isEmpty(), left(fabric));
+            return report.check(
+                    "nothing is left behind", fabric.leakedResources().isEmpty(), left(fabric));
         });
         prepared = false;
         report.show(console, rows, Times.since(start));
         if (report.failures() > 0) {
-            console.line("The logs of all nodes stay in " + fabric.logs());
+            console.line("The logs of all nodes stay in " + fabric.logDirectory());
             return 1;
         }
-        Trees.delete(fabric.logs());
+        Trees.delete(fabric.logDirectory());
         return 0;
     }
 
@@ -85,7 +86,8 @@ final class Lab {
     /** Makes the images. If the engine does not answer, the program that makes them refuses that as well, at once. */
     private String makeImages() {
         console.activity("making the images, which is done once and takes minutes");
-        Path build = Path.of(System.getProperty(Jvm.LAUNCHER, "fabric")).resolveSibling("deploy/images/build");
+        Path build = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
+                .resolveSibling("deploy/images/build");
         Shell.Result result = Shell.run(BUILD_LIMIT, Map.of(), List.of(build.toString()));
         if (!result.ok()) {
             throw new LabException(build + " failed: " + result.reason());
@@ -108,9 +110,9 @@ final class Lab {
             if (report.failures() == 0) {
                 report.check("the story comes to its end", false, e.line());
             }
-            if (e instanceof NodeFailure failure) {
+            if (e instanceof NodeStartupException failure) {
                 failure.node()
-                        .lastWords(LAST_WORDS)
+                        .tailOutput(LAST_WORDS)
                         .forEach(line -> console.line("         " + failure.node() + " | " + line));
             }
         }
@@ -126,7 +128,7 @@ final class Lab {
             console.line("  docker exec " + fabric.id() + "-p1 wg show");
         } else {
             String enter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
-            console.line(enter + System.getProperty(Jvm.LAUNCHER, "fabric") + " status --data "
+            console.line(enter + System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric") + " status --data "
                     + manager.host().data());
             console.line(enter + "wg show");
         }
@@ -139,12 +141,14 @@ final class Lab {
             console.mute();
             console.lastWord("fabric lab: interrupted, removing the lab");
             fabric.close();
-            Trees.delete(fabric.logs());
+            Trees.delete(fabric.logDirectory());
             console.lastWord("fabric lab: " + left(fabric));
         }
     }
 
     private static String left(FabricCluster fabric) {
-        return fabric.leftovers().isEmpty() ? "nothing is left of " + fabric.id() : "left are " + fabric.leftovers();
+        return fabric.leakedResources().isEmpty()
+                ? "nothing is left of " + fabric.id()
+                : "left are " + fabric.leakedResources();
     }
 }

@@ -4,8 +4,8 @@ import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.NodeFailure;
-import io.wgfabric.simulation.cluster.Reachability;
+import io.wgfabric.simulation.cluster.MeshReachability;
+import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Machine;
@@ -99,7 +99,7 @@ public final class Story {
         step("  tokens admit nobody else", () -> {
             refuse("a used-up token", token(Role.PEER), "has no uses left");
             refuse("a manager's token as a peer", token(Role.MGMT), "role");
-            JsonNode listed = fabric.ask("token", "list");
+            JsonNode listed = fabric.runCliJson("token", "list");
             List<Integer> used = List.of(used(listed, token(Role.MGMT)), used(listed, token(Role.PEER)));
             return report.check(
                     "each join takes one use",
@@ -118,7 +118,7 @@ public final class Story {
     }
 
     private String timed(List<FabricNode> peers) {
-        peers.forEach(peer -> joinedIn.put(peer, peer.joinTimes().ping()));
+        peers.forEach(peer -> joinedIn.put(peer, peer.joinTimings().firstPing()));
         List<Duration> times = peers.stream().map(joinedIn::get).toList();
         return "start to first ping: median " + Times.text(Times.median(times)) + ", worst "
                 + Times.text(Times.worst(times));
@@ -148,7 +148,9 @@ public final class Story {
         if (!survives) {
             joinAnother();
         }
-        step("  it catches up", () -> report.check("all managers hold the same state", true, fabric.awaitOneState()));
+        step(
+                "  it catches up",
+                () -> report.check("all managers hold the same state", true, fabric.awaitConsistentState()));
         pairs("all pairs after the return");
     }
 
@@ -168,7 +170,7 @@ public final class Story {
             String times = timed(fabric.addPeers(peers - fabric.peers().size()));
             return report.check(
                     "all nodes run",
-                    fabric.running().size() == fabric.managers().size() + peers,
+                    fabric.runningNodes().size() == fabric.managers().size() + peers,
                     times);
         });
         pairs("all pairs of " + peers + " peers");
@@ -178,10 +180,10 @@ public final class Story {
     public void rotationAndRevoke() {
         FabricNode peer = fabric.peers().get(0);
         step("6 key rotation of " + peer + ", under traffic", () -> {
-            Set<String> before = fabric.keys(peer);
-            PingCount count = traffic(peer, fabric.peers().get(1)).during(() -> fabric.rotate(peer));
-            String shown = peer.require("wg", "show", "all", "public-key").out();
-            boolean turned = fabric.keys(peer).stream().allMatch(shown::contains)
+            Set<String> before = fabric.publicKeys(peer);
+            PingCount count = traffic(peer, fabric.peers().get(1)).during(() -> fabric.rotateKeys(peer));
+            String shown = peer.runChecked("wg", "show", "all", "public-key").out();
+            boolean turned = fabric.publicKeys(peer).stream().allMatch(shown::contains)
                     && before.stream().noneMatch(shown::contains);
             report.check(peer + " has new keys", turned, "both planes, as its interfaces show them");
             return report.check("key rotation of " + peer + " under traffic", count.lost() == 0, count + " both ways");
@@ -192,7 +194,7 @@ public final class Story {
             String said = refuse("the revoked token", token, "was revoked");
             report.check(
                     "the refused join changes nothing",
-                    used(fabric.ask("token", "list"), token) == 1 && areMembers(fabric.manager()),
+                    used(fabric.runCliJson("token", "list"), token) == 1 && areMembers(fabric.manager()),
                     "uses and members");
             return said;
         });
@@ -206,10 +208,11 @@ public final class Story {
                 .filter(node -> node != leader)
                 .findFirst()
                 .orElse(leader);
-        boolean itself = at.ask("status").at("/manager/name").asString("").equals(at.name());
-        JoinToken made = JoinToken.of(at.ask("token", "create", "--role", "peer"));
-        JsonNode revoked = at.ask("token", "revoke", token.id());
-        JsonNode listed = at.ask("token", "list");
+        boolean itself =
+                at.runCliJson("status").at("/manager/name").asString("").equals(at.name());
+        JoinToken made = JoinToken.of(at.runCliJson("token", "create", "--role", "peer"));
+        JsonNode revoked = at.runCliJson("token", "revoke", token.id());
+        JsonNode listed = at.runCliJson("token", "list");
         List<String> states = Stream.of(row(listed, made), revoked, row(listed, token))
                 .map(row -> row.path("state").asString(""))
                 .toList();
@@ -224,9 +227,9 @@ public final class Story {
         String name = "a join with " + with + " is refused";
         try {
             return report.check(name, false, fabric.addPeer(token, List.of()) + " was admitted");
-        } catch (NodeFailure e) {
+        } catch (NodeStartupException e) {
             Machine machine = e.node().machine();
-            String said = String.join(" / ", e.node().lastWords(2));
+            String said = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof LabHost host) {
                 report.check(
                         "the refused machine keeps nothing",
@@ -234,7 +237,7 @@ public final class Story {
                         "interfaces and folder of " + host);
             }
             return report.check(
-                    name, machine.awaitEnd() == 1 && e.node().lastWords(2).size() == 1 && said.contains(reason), said);
+                    name, machine.awaitEnd() == 1 && e.node().tailOutput(2).size() == 1 && said.contains(reason), said);
         }
     }
 
@@ -257,7 +260,7 @@ public final class Story {
     }
 
     private static Map<String, String> states(FabricNode manager) {
-        return manager.ask("node", "list")
+        return manager.runCliJson("node", "list")
                 .valueStream()
                 .collect(Collectors.toMap(
                         row -> row.path("name").asString(),
@@ -266,14 +269,14 @@ public final class Story {
 
     /** Starts echo requests both ways. A delay shall be the fabric's, not that of a machine with a hundred nodes. */
     public static Flow traffic(FabricNode one, FabricNode other) {
-        one.favour(WEIGHT);
-        other.favour(WEIGHT);
-        return one.echo(other.v4()).and(other.echo(one.v4()));
+        one.setCpuWeight(WEIGHT);
+        other.setCpuWeight(WEIGHT);
+        return one.startPing(other.v4()).and(other.startPing(one.v4()));
     }
 
     private void pairs(String name) {
         step("  every node pings every other", () -> {
-            Reachability mesh = fabric.awaitMesh();
+            MeshReachability mesh = fabric.awaitMesh();
             report.check(
                     "unique IPv4 and IPv6 addresses",
                     mesh.hasUniqueAddresses(),
@@ -284,8 +287,10 @@ public final class Story {
 
     /** Checks that {@code wg show} on each node lists all others with a handshake that is not old. */
     private String handshakes() {
-        Collection<List<Long>> ages = fabric.onAll(node -> handshakeAges(
-                        node.require("wg", "show", "all", "latest-handshakes").out(), Instant.now()))
+        Collection<List<Long>> ages = fabric.mapNodes(node -> handshakeAges(
+                        node.runChecked("wg", "show", "all", "latest-handshakes")
+                                .out(),
+                        Instant.now()))
                 .values();
         long fewest = ages.stream()
                 .mapToLong(
@@ -311,11 +316,11 @@ public final class Story {
     List<Report.NodeRow> rows() {
         Map<String, String> states = states(fabric.manager());
         FabricNode leader = fabric.leader();
-        return fabric.running().stream()
+        return fabric.runningNodes().stream()
                 .map(node -> new Report.NodeRow(
                         node.name(),
                         node.isManager(),
-                        node.overlay(),
+                        node.overlayAddresses(),
                         Optional.ofNullable(joinedIn.get(node)),
                         states.get(node.name())
                                 + (node == killed ? ", was killed" : "")

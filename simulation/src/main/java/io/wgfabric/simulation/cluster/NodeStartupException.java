@@ -2,13 +2,13 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.simulation.machine.LabException;
 
-/** A node did not do what it should; its log says more. */
-public final class NodeFailure extends LabException {
+/** Thrown when a node exits or times out during startup. The node's log has the details. */
+public final class NodeStartupException extends LabException {
     private static final long serialVersionUID = 1L;
 
     private final transient FabricNode node;
 
-    NodeFailure(FabricNode node, String message) {
+    NodeStartupException(FabricNode node, String message) {
         super(node + " " + message);
         this.node = node;
     }

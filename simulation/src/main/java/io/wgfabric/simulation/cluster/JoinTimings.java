@@ -1,0 +1,119 @@
+package io.wgfabric.simulation.cluster;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Machine;
+import io.wgfabric.simulation.machine.Shell;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The time that a new node took to reach each stage of its join, measured from process start. All times come from one
+ * clock on the node's machine, so they exclude Docker and test overhead. The resolution is 0.1 s for the first two
+ * seconds and 0.3 s after that.
+ *
+ * @param admitted the time until the node stored its certificate
+ * @param handshake the time until its first WireGuard handshake
+ * @param firstReplies the time until the first ping reply from each target over the overlay
+ */
+public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Duration> firstReplies) {
+    private static final String INTERFACE = "wgf0";
+
+    /**
+     * The script that records the timings. It polls every 0.1 s for two seconds, then every 0.3 s for up to three
+     * minutes; later events are not recorded. Faster polling would take CPU time from the joining nodes. fping can exit
+     * early if the interface changes, so it is retried and may report a target more than once.
+     */
+    private static final String TIMING_SCRIPT = """
+            exec >/dev/null 2>&1
+            file=$0 pid=$1 tab=$(printf '\\t')
+            shift
+            mark() { read -r now idle </proc/uptime && echo "$1 $now" >>"$file"; }
+            try() {
+              n=0
+              until "$@"; do
+                [ "$n" -lt 600 ] || exit 1
+                n=$((n + 1))
+                if [ "$n" -le 20 ]; then sleep 0.1; else sleep 0.3; fi
+              done
+            }
+            shaken() { case $(wg show all latest-handshakes 2>/dev/null) in *"$tab"[1-9]*) ;; *) return 1 ;; esac; }
+            ready() { case $(ip -o -4 addr show dev %1$s up 2>/dev/null) in *inet*) ;; *) return 1 ;; esac; }
+            ask() {
+              n=0
+              until fping -a -r 20 -B 1 -t 100 -i 1 -I %1$s "$@" 2>/dev/null || [ "$n" -ge 60 ]; do
+                n=$((n + 1))
+                sleep 0.05
+              done
+            }
+            read -r process <"/proc/$pid/stat" && echo "process $process" >"$file"
+            try [ -e "$FABRIC_DATA/node.json" ]
+            mark admitted
+            try ready
+            { ask "$@" | while read -r address; do mark "$address"; done; } &
+            try shaken
+            mark handshake
+            wait
+            mark end
+            """.formatted(INTERFACE);
+
+    /** The index of the process start time, in clock ticks since boot (field 22 of stat in proc(5)). */
+    private static final int START_FIELD = 21;
+
+    private static final double TICKS_PER_SECOND = 100;
+
+    public JoinTimings {
+        firstReplies = Map.copyOf(firstReplies);
+    }
+
+    /** Returns the time until the first ping reply from any target. */
+    public Duration firstPing() {
+        return firstReplies.values().stream().min(Duration::compareTo).orElseThrow();
+    }
+
+    /** Starts the timing script in a new session and returns the path of its output file, for {@link #parse}. */
+    static String startRecording(Machine machine, Collection<Address> targets) {
+        String file = machine.newFile();
+        machine.run(Shell.words("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
+        return file;
+    }
+
+    /** Parses the output of the timing script. Returns empty until the output is complete. */
+    static Optional<JoinTimings> parse(String output) {
+        double start = -1;
+        Map<String, Double> timestamps = new HashMap<>();
+        for (String line : output.lines().toList()) {
+            String[] fields = line.split(" ", -1);
+            if (fields[0].equals("process") && fields.length > START_FIELD + 1) {
+                start = Double.parseDouble(fields[START_FIELD + 1]) / TICKS_PER_SECOND;
+            } else if (fields.length == 2) {
+                timestamps.putIfAbsent(fields[0], Double.valueOf(fields[1]));
+            }
+        }
+        Double admitted = timestamps.remove("admitted");
+        Double handshake = timestamps.remove("handshake");
+        if (timestamps.remove("end") == null
+                || admitted == null
+                || handshake == null
+                || start < 0
+                || timestamps.isEmpty()) {
+            return Optional.empty();
+        }
+        double startSeconds = start;
+        Map<Address, Duration> firstReplies = new HashMap<>();
+        timestamps.forEach(
+                (address, timestamp) -> firstReplies.put(Address.parse(address), elapsed(startSeconds, timestamp)));
+        return Optional.of(
+                new JoinTimings(elapsed(startSeconds, admitted), elapsed(startSeconds, handshake), firstReplies));
+    }
+
+    private static Duration elapsed(double start, double timestamp) {
+        if (timestamp < start) {
+            throw new LabException("the machine's clock went back");
+        }
+        return Duration.ofMillis(Math.round((timestamp - start) * 1_000));
+    }
+}

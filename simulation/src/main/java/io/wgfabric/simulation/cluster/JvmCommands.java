@@ -1,0 +1,203 @@
+package io.wgfabric.simulation.cluster;
+
+import io.wgfabric.javalin.cli.FabricMain;
+import io.wgfabric.simulation.CdsTraining;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Trees;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.Deflater;
+import org.jspecify.annotations.Nullable;
+
+/** Builds command lines that start Java programs with the class path of this process. Thread-safe. */
+public final class JvmCommands {
+    /** The system property that holds the path of the {@code fabric} launcher script. */
+    public static final String LAUNCHER_PROPERTY = "fabric.launcher";
+
+    /** JVM options that minimize the startup time of short-lived processes. */
+    public static final List<String> FAST_STARTUP = List.of(
+            "-XX:+UseSerialGC",
+            "-XX:-UsePerfData",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Xmx192m");
+
+    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
+    private static final List<String> CLASS_PATH =
+            List.of(System.getProperty("java.class.path").split(":", -1));
+
+    private static final List<String> JARS =
+            CLASS_PATH.stream().filter(entry -> entry.endsWith(".jar")).toList();
+
+    private static final String DIRECTORIES = CLASS_PATH.stream()
+            .filter(entry -> !entry.isEmpty() && !entry.endsWith(".jar"))
+            .collect(Collectors.joining(":"));
+
+    /** Matches signature files (JAR File Specification, "Signed JAR File"). */
+    private static final Pattern SIGNATURE_FILE = Pattern.compile("META-INF/[^/]*\\.(SF|DSA|RSA|EC)");
+
+    /**
+     * The JARs on the class path of child processes. They come first because CDS does not archive classes listed after
+     * a directory.
+     */
+    private static String jarClassPath = String.join(":", JARS);
+
+    private static @Nullable Path archive;
+
+    private JvmCommands() {}
+
+    /** Returns a command that runs a main class with {@link #FAST_STARTUP}. List arguments are flattened. */
+    public static List<String> forMainClass(Class<?> mainClass, Object... arguments) {
+        return forMainClass(FAST_STARTUP, mainClass, arguments);
+    }
+
+    /** Returns a command that runs a main class with the given JVM options. */
+    public static synchronized List<String> forMainClass(
+            List<String> options, Class<?> mainClass, Object... arguments) {
+        List<String> cdsOptions = archive == null
+                ? List.of()
+                : List.of(
+                        "-XX:SharedArchiveFile=" + archive,
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:ArchiveRelocationMode=0");
+        List<String> logOptions = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
+        return Shell.words(
+                JAVA,
+                cdsOptions,
+                logOptions,
+                options,
+                "-cp",
+                jarClassPath + ":" + DIRECTORIES,
+                mainClass.getName(),
+                Shell.words(arguments));
+    }
+
+    /**
+     * Returns the {@code fabric} command. It uses the launcher script if that started this process, and the main class
+     * otherwise.
+     */
+    public static List<String> fabric(List<String> options) {
+        String launcher = System.getProperty(LAUNCHER_PROPERTY);
+        if (launcher != null) {
+            return launcher(launcher, options);
+        }
+        ensureCdsArchive();
+        return forMainClass(options, FabricMain.class);
+    }
+
+    /** Returns a command that runs a launcher script without rebuilding, so that a lab uses one build throughout. */
+    public static List<String> launcher(String file, List<String> options) {
+        return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), file);
+    }
+
+    /**
+     * Creates a class data sharing (CDS) archive like the launcher's, so that test processes start as fast as
+     * production ones. Creation takes about ten seconds, so the archive is cached in {@code target} until a JAR
+     * changes.
+     */
+    public static synchronized void ensureCdsArchive() {
+        if (archive != null) {
+            return;
+        }
+        Path directory = Path.of("target", "classes-%08x".formatted((JAVA + jarClassPath).hashCode()))
+                .toAbsolutePath();
+        Path archiveFile = directory.resolve("classes.jsa");
+        List<Path> unsignedJars = JARS.stream()
+                .map(jar -> stripSignature(Path.of(jar), directory))
+                .toList();
+        jarClassPath = unsignedJars.stream().map(Path::toString).collect(Collectors.joining(":"));
+        if (unsignedJars.stream().anyMatch(jar -> isOlder(archiveFile, jar))) {
+            dumpArchive(archiveFile);
+        }
+        archive = archiveFile;
+    }
+
+    private static boolean isOlder(Path file, Path other) {
+        return file.toFile().lastModified() < other.toFile().lastModified();
+    }
+
+    /**
+     * Returns an unsigned copy of a signed JAR, or the JAR itself if it is unsigned. The launcher does the same,
+     * because the JVM verifies signatures at every start and does not archive signed classes.
+     */
+    private static Path stripSignature(Path jar, Path directory) {
+        Path copy = directory.resolve(jar.getFileName());
+        try (JarFile source = new JarFile(jar.toFile(), false)) {
+            if (source.stream()
+                    .noneMatch(entry -> SIGNATURE_FILE.matcher(entry.getName()).matches())) {
+                return jar;
+            }
+            if (isOlder(copy, jar)) {
+                Path tempFile = Files.createDirectories(directory)
+                        .resolve(ProcessHandle.current().pid() + ".new");
+                copy(source, tempFile);
+                Files.move(tempFile, copy, StandardCopyOption.ATOMIC_MOVE);
+            }
+            return copy;
+        } catch (IOException e) {
+            throw new LabException("no copy of " + jar + " could be kept: " + e.getMessage(), e);
+        }
+    }
+
+    private static void copy(JarFile source, Path file) throws IOException {
+        Manifest withoutDigests = new Manifest();
+        withoutDigests.getMainAttributes().putAll(source.getManifest().getMainAttributes());
+        try (JarOutputStream target =
+                new JarOutputStream(new BufferedOutputStream(Files.newOutputStream(file)), withoutDigests)) {
+            target.setLevel(Deflater.NO_COMPRESSION);
+            for (JarEntry entry : source.stream().toList()) {
+                String name = entry.getName();
+                if (!name.equals(JarFile.MANIFEST_NAME)
+                        && !SIGNATURE_FILE.matcher(name).matches()) {
+                    target.putNextEntry(new JarEntry(name));
+                    try (InputStream content = source.getInputStream(entry)) {
+                        content.transferTo(target);
+                    }
+                }
+            }
+        }
+    }
+
+    private static void dumpArchive(Path file) {
+        Path directory = Trees.temporary(file.resolveSibling("archiving"), "classes-");
+        Path classList = directory.resolve("classes.list");
+        Path tempFile = directory.resolve("classes.jsa");
+        try {
+            runChecked(
+                    forMainClass(Shell.words(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            runChecked(Shell.words(
+                    JAVA,
+                    "-Xshare:dump",
+                    "-XX:SharedClassListFile=" + classList,
+                    "-XX:SharedArchiveFile=" + tempFile,
+                    "-cp",
+                    jarClassPath));
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new LabException("no archive of classes could be kept: " + e.getMessage(), e);
+        } finally {
+            Trees.delete(directory);
+        }
+    }
+
+    private static void runChecked(List<String> command) {
+        Shell.Result result = Shell.run(Await.LIMIT, Map.of(), command);
+        if (!result.ok()) {
+            throw new LabException("no archive of classes could be made: " + result.reason());
+        }
+    }
+}

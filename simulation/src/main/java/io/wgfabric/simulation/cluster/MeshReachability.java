@@ -1,0 +1,112 @@
+package io.wgfabric.simulation.cluster;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Parallel;
+import io.wgfabric.simulation.machine.Times;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The result of pinging every node from every other node over the overlay.
+ *
+ * @param nodes the tested nodes and their overlay addresses
+ * @param elapsed the time until all targets replied or the test timed out
+ * @param unreachable the addresses that each node cannot reach; empty if all replied. A node without an IPv4 or IPv6
+ *     address maps to an empty set, because it can reach nothing in that family.
+ */
+public record MeshReachability(
+        Map<String, List<Address>> nodes, Duration elapsed, Map<String, Set<Address>> unreachable) {
+
+    public MeshReachability {
+        nodes = Collections.unmodifiableMap(new LinkedHashMap<>(nodes));
+        unreachable = Map.copyOf(unreachable);
+    }
+
+    /** Pings every directed pair over IPv4 and IPv6, retrying failed pairs until the timeout. */
+    static MeshReachability await(List<FabricNode> nodes, Duration timeout) {
+        long start = System.nanoTime();
+        Map<String, List<Address>> addresses = new LinkedHashMap<>();
+        Await.holds(timeout, () -> {
+            Parallel.map(nodes, FabricNode::overlayAddresses)
+                    .forEach((node, nodeAddresses) -> addresses.put(node.name(), nodeAddresses));
+            return addresses.values().stream().noneMatch(MeshReachability::lacksAddressFamily);
+        });
+        Set<Address> allAddresses =
+                addresses.values().stream().flatMap(List::stream).collect(Collectors.toSet());
+        Map<FabricNode, Set<Address>> pending = new HashMap<>();
+        nodes.forEach(node -> pending.put(node, allAddresses));
+        Await.holds(timeout.minus(Times.since(start)), () -> {
+            pending.putAll(
+                    Parallel.map(pending.keySet(), node -> node.unreachable(pending.getOrDefault(node, allAddresses))));
+            pending.values().removeIf(Set::isEmpty);
+            return pending.isEmpty();
+        });
+        Map<String, Set<Address>> unreachable = new HashMap<>();
+        addresses.forEach((node, nodeAddresses) -> {
+            if (lacksAddressFamily(nodeAddresses)) {
+                unreachable.put(node, Set.of());
+            }
+        });
+        pending.forEach((node, targets) -> unreachable.put(node.name(), targets));
+        return new MeshReachability(addresses, Times.since(start), unreachable);
+    }
+
+    private static boolean lacksAddressFamily(List<Address> nodeAddresses) {
+        return nodeAddresses.stream().noneMatch(Address::isV4)
+                || nodeAddresses.stream().allMatch(Address::isV4);
+    }
+
+    /** Returns the number of directed pairs tested. */
+    public int pairs() {
+        return nodes.size() * (nodes.size() - 1);
+    }
+
+    public boolean isComplete() {
+        return unreachable.isEmpty();
+    }
+
+    /**
+     * Returns whether {@code from} can ping {@code to} over both IPv4 and IPv6. Returns false if either lacks an
+     * address.
+     */
+    public boolean reaches(String from, String to) {
+        List<Address> targets = nodes.getOrDefault(to, List.of());
+        Set<Address> failedTargets = unreachable.getOrDefault(from, Set.of());
+        return !lacksAddressFamily(nodes.getOrDefault(from, List.of()))
+                && !lacksAddressFamily(targets)
+                && targets.stream().noneMatch(failedTargets::contains);
+    }
+
+    /** Returns whether every node has exactly one unique IPv4 address and one unique IPv6 address. */
+    public boolean hasUniqueAddresses() {
+        return nodes.values().stream()
+                        .allMatch(nodeAddresses -> nodeAddresses.size() == 2 && !lacksAddressFamily(nodeAddresses))
+                && nodes.values().stream().flatMap(List::stream).distinct().count() == 2L * nodes.size();
+    }
+
+    /**
+     * Returns this result if all pairs are reachable.
+     *
+     * @throws LabException if any pair is unreachable; the message lists the addresses
+     */
+    public MeshReachability requireComplete() {
+        if (!isComplete()) {
+            throw new LabException(toString());
+        }
+        return this;
+    }
+
+    @Override
+    public String toString() {
+        return pairs() + " directed pairs, IPv4 and IPv6, in " + Times.text(elapsed)
+                + (isComplete() ? "" : "; without answers: " + unreachable);
+    }
+}
