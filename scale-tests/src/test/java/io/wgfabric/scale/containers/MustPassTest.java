@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.containers.Privilege;
+import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.lab.Story;
 import io.wgfabric.simulation.machine.Trees;
 import java.util.List;
@@ -41,7 +41,7 @@ final class MustPassTest {
     static FabricCluster.Builder plan(int peers) {
         FabricCluster.assumeDockerAvailable();
         return FabricCluster.of(MANAGERS, peers)
-                .withPrivilege(Privilege.parse(System.getProperty("fabric.privilege", "net-admin")))
+                .withPrivilege(ContainerPrivilege.parse(System.getProperty("fabric.privilege", "net-admin")))
                 .withProgressListener(System.out::println);
     }
 

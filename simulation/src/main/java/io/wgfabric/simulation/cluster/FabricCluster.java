@@ -6,7 +6,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.simulation.containers.ContainerNetwork;
-import io.wgfabric.simulation.containers.Privilege;
+import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.KernelLimits;
 import io.wgfabric.simulation.machine.LabException;
@@ -85,7 +85,7 @@ public final class FabricCluster implements AutoCloseable {
     public static final class Builder {
         private final int managers;
         private final int peers;
-        private Privilege privilege = Privilege.NET_ADMIN;
+        private ContainerPrivilege privilege = ContainerPrivilege.NET_ADMIN;
         private String tag = BuildVersion.text();
         private Consumer<String> progress = line -> {};
         private Path logDirectory = Network.LOGS;
@@ -158,8 +158,8 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets the privilege level of the containers. The default is {@link Privilege#NET_ADMIN}. */
-        public Builder withPrivilege(Privilege value) {
+        /** Sets the privilege level of the containers. The default is {@link ContainerPrivilege#NET_ADMIN}. */
+        public Builder withPrivilege(ContainerPrivilege value) {
             privilege = value;
             return this;
         }
@@ -248,7 +248,7 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Returns the reason why a Docker cluster cannot run on this host, or empty if it can. */
     public static Optional<String> unavailableReason() {
-        return ContainerNetwork.whyNot(BuildVersion.text());
+        return ContainerNetwork.unavailableReason(BuildVersion.text());
     }
 
     /**
@@ -256,7 +256,7 @@ public final class FabricCluster implements AutoCloseable {
      * test instead.
      */
     public static void assumeDockerAvailable() {
-        unavailableReason().ifPresent(ContainerNetwork::skip);
+        unavailableReason().ifPresent(ContainerNetwork::skipTest);
     }
 
     /** Returns the ID that labels all containers or namespaces of this cluster. */

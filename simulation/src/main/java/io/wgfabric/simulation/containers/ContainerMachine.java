@@ -31,39 +31,44 @@ import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.utility.DockerImageName;
 
-/** A machine that is a container. Its program is the image's, and when that is killed all other processes end too. */
+/**
+ * A test machine backed by a Docker container. Killing the image's main process also terminates all other processes in
+ * the container.
+ */
 final class ContainerMachine extends Machine {
-    /** The processor weight of a container by the engine's default. */
+    /** Docker's default CPU shares for a container. */
     private static final int CPU_SHARES = 1024;
 
-    /** The weight of a manager. A hundred nodes here stand for as many machines, and each manager has its own. */
+    /**
+     * The relative CPU weight of a manager. It approximates a dedicated machine when a hundred nodes share this host.
+     */
     private static final int MANAGER_WEIGHT = 16;
 
-    private static final int PAUSES = 10;
+    private static final int MAX_PAUSE_ATTEMPTS = 10;
     private static final String TOKEN_FILE = "/run/fabric/token";
-    private static final int OWNER_READS = 0400;
+    private static final int OWNER_READ_ONLY = 0400;
     private static final String TUN = "/dev/net/tun";
 
     /**
-     * The kernel settings of a node, which a container may not write itself. IPv6 is off in a container unless its
-     * network has it. The overlay's paths are not the underlay's, hence the loose check of sources (RFC 3704 section
-     * 2.4); managers relay, hence the forwarding.
+     * The sysctls that a node needs but cannot set from inside a container. Docker disables IPv6 unless the network has
+     * it. Reverse path filtering is loose (RFC 3704 section 2.4) because overlay and underlay paths differ. Forwarding
+     * is enabled because managers act as relays.
      */
-    private static final Map<String, String> SETTINGS = Map.of(
+    private static final Map<String, String> SYSCTLS = Map.of(
             "net.ipv6.conf.all.disable_ipv6", "0",
             "net.ipv6.conf.default.disable_ipv6", "0",
             "net.ipv4.conf.all.rp_filter", "2",
             "net.ipv4.ip_forward", "1",
             "net.ipv6.conf.all.forwarding", "1");
 
-    /** This lock is held while a command runs in the open shell. */
-    private final ReentrantLock turn = new ReentrantLock();
+    /** Held while a command runs in the persistent shell. */
+    private final ReentrantLock shellLock = new ReentrantLock();
 
     private final GenericContainer<?> container;
-    private final Bridge underlay;
+    private final DockerBridge underlay;
     private final Address address;
-    private volatile @Nullable OpenShell shell;
-    private volatile int printedBefore;
+    private volatile @Nullable PersistentShell shell;
+    private volatile int outputOffset;
 
     ContainerMachine(ContainerNetwork network, String name, Role role, Address address) {
         super(name, "/tmp/lab");
@@ -71,23 +76,23 @@ final class ContainerMachine extends Machine {
         underlay = network.underlay();
         container = new GenericContainer<>(DockerImageName.parse(network.image(role)));
         container
-                .withImagePullPolicy(whatever -> false)
-                .withLabels(Engine.labels(network.id()))
+                .withImagePullPolicy(image -> false)
+                .withLabels(DockerEngine.labels(network.id()))
                 .withEnv("FABRIC_NAME", name)
                 .withEnv("FABRIC_ADVERTISE", address.toString())
-                .withStartupCheckStrategy(new Unchecked());
+                .withStartupCheckStrategy(new NoOpStartupCheck());
         container.withCreateContainerCmdModifier(command -> {
-            HostConfig host = HostConfig.newHostConfig()
+            HostConfig hostConfig = HostConfig.newHostConfig()
                     .withNetworkMode(underlay.id())
-                    .withSysctls(SETTINGS)
+                    .withSysctls(SYSCTLS)
                     .withCpuShares((role == Role.MGMT ? MANAGER_WEIGHT : 1) * CPU_SHARES);
             if (network.isPrivileged()) {
-                host.withPrivileged(true);
+                hostConfig.withPrivileged(true);
             } else {
-                host.withCapAdd(Capability.NET_ADMIN).withDevices(new Device("rwm", TUN, TUN));
+                hostConfig.withCapAdd(Capability.NET_ADMIN).withDevices(new Device("rwm", TUN, TUN));
             }
-            // Nobody asks for the nodes' health here, and a hundred checks would load the machine.
-            command.withHostConfig(host)
+            // Health checks are unused here and would add load with a hundred containers.
+            command.withHostConfig(hostConfig)
                     .withHealthcheck(new HealthCheck().withTest(List.of("NONE")))
                     .withHostName(name)
                     .withName(network.id() + "-" + name)
@@ -95,10 +100,10 @@ final class ContainerMachine extends Machine {
         });
     }
 
-    /** Keeps Testcontainers from removing a container whose program has ended: the test wants to read why it did. */
-    private static final class Unchecked extends StartupCheckStrategy {
+    /** Prevents Testcontainers from removing a container that has exited, so that the test can read its output. */
+    private static final class NoOpStartupCheck extends StartupCheckStrategy {
         @Override
-        public StartupStatus checkStartupState(DockerClient engine, String id) {
+        public StartupStatus checkStartupState(DockerClient client, String id) {
             return StartupStatus.SUCCESSFUL;
         }
     }
@@ -109,20 +114,21 @@ final class ContainerMachine extends Machine {
     }
 
     /**
-     * Starts the image as users do, without the arguments: it founds, joins or goes on by its token and its disk. The
-     * token is in a file that only root of the container reads, so it is in none of the engine's answers.
+     * Starts the image as a user would, ignoring the arguments. The node bootstraps, joins or resumes depending on its
+     * token and data directory. The token is passed in a root-only file so that it never appears in Docker API
+     * responses.
      */
     @Override
     public void start(Map<String, String> environment, List<String> arguments) {
         if (container.getContainerId() != null) {
-            printedBefore = container.getLogs().length();
-            Engine.client().startContainerCmd(container.getContainerId()).exec();
+            outputOffset = container.getLogs().length();
+            DockerEngine.client().startContainerCmd(container.getContainerId()).exec();
             return;
         }
         String token = environment.get("FABRIC_TOKEN");
         if (token != null) {
             container
-                    .withCopyToContainer(Transferable.of(token, OWNER_READS), TOKEN_FILE)
+                    .withCopyToContainer(Transferable.of(token, OWNER_READ_ONLY), TOKEN_FILE)
                     .withEnv("FABRIC_TOKEN_FILE", TOKEN_FILE);
         }
         try {
@@ -150,7 +156,7 @@ final class ContainerMachine extends Machine {
 
     @Override
     public String output() {
-        return container.getLogs().substring(printedBefore);
+        return container.getLogs().substring(outputOffset);
     }
 
     @Override
@@ -163,22 +169,22 @@ final class ContainerMachine extends Machine {
         return exec("fabric", Shell.words("fabric", arguments));
     }
 
-    /** Runs a program in the shell that stays open; while that is busy, in a process of its own. */
+    /** Runs a command in the persistent shell, or with {@code docker exec} if the shell is busy. */
     @Override
     public Shell.Result run(List<String> command) {
-        if (!turn.tryLock()) {
+        if (!shellLock.tryLock()) {
             return exec("root", command);
         }
         try {
-            OpenShell open = shell;
-            if (open == null || !open.isOpen()) {
-                open = OpenShell.in(Engine.client(), container.getContainerId());
-                shell = open;
+            PersistentShell current = shell;
+            if (current == null || !current.isOpen()) {
+                current = PersistentShell.open(DockerEngine.client(), container.getContainerId());
+                shell = current;
             }
-            return open.run(command).get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return current.run(command).get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             closeShell();
-            throw overdue(command);
+            throw timeoutException(command);
         } catch (DockerException | IOException | ExecutionException e) {
             closeShell();
             throw new LabException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
@@ -187,30 +193,30 @@ final class ContainerMachine extends Machine {
             Thread.currentThread().interrupt();
             throw new LabException("interrupted", e);
         } finally {
-            turn.unlock();
+            shellLock.unlock();
         }
     }
 
     private void closeShell() {
-        OpenShell open = shell;
+        PersistentShell current = shell;
         shell = null;
-        if (open != null) {
+        if (current != null) {
             try {
-                open.close();
+                current.close();
             } catch (IOException e) {
-                // The shell has ended already, which is all that is wanted.
+                // The shell has already exited.
             }
         }
     }
 
-    private LabException overdue(List<String> command) {
+    private LabException timeoutException(List<String> command) {
         return new LabException("'" + command.get(0) + "' on " + this + " did not end in " + LIMIT.toSeconds() + " s");
     }
 
     /**
-     * Runs a program in the container to its end.
+     * Runs a command in the container and waits for it to exit.
      *
-     * @throws LabException if the container does not run, or the program does not end within the limit
+     * @throws LabException if the container is not running or the command times out
      */
     private Shell.Result exec(String user, List<String> command) {
         ToStringConsumer out = new ToStringConsumer();
@@ -218,7 +224,7 @@ final class ContainerMachine extends Machine {
         try (FrameConsumerResultCallback frames = new FrameConsumerResultCallback()) {
             frames.addConsumer(OutputFrame.OutputType.STDOUT, out);
             frames.addConsumer(OutputFrame.OutputType.STDERR, err);
-            String exec = Engine.client()
+            String execId = DockerEngine.client()
                     .execCreateCmd(container.getContainerId())
                     .withAttachStdout(true)
                     .withAttachStderr(true)
@@ -226,13 +232,13 @@ final class ContainerMachine extends Machine {
                     .withCmd(command.toArray(String[]::new))
                     .exec()
                     .getId();
-            if (!Engine.client()
-                    .execStartCmd(exec)
+            if (!DockerEngine.client()
+                    .execStartCmd(execId)
                     .exec(frames)
                     .awaitCompletion(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw overdue(command);
+                throw timeoutException(command);
             }
-            Long status = Engine.client().inspectExecCmd(exec).exec().getExitCodeLong();
+            Long status = DockerEngine.client().inspectExecCmd(execId).exec().getExitCodeLong();
             return new Shell.Result(status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
         } catch (DockerException | IOException e) {
             throw new LabException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
@@ -242,17 +248,19 @@ final class ContainerMachine extends Machine {
         }
     }
 
-    /** Freezes its processes, as if it hung; its connections stay open. */
+    /** Freezes the container's processes to simulate a hang. Connections stay open. */
     @Override
     public void pause() {
         closeShell();
-        for (int left = PAUSES; left > 0; left--) {
+        for (int attemptsLeft = MAX_PAUSE_ATTEMPTS; attemptsLeft > 0; attemptsLeft--) {
             try {
-                Engine.client().pauseContainerCmd(container.getContainerId()).exec();
+                DockerEngine.client()
+                        .pauseContainerCmd(container.getContainerId())
+                        .exec();
                 return;
             } catch (InternalServerErrorException e) {
-                // On a busy machine the kernel needs longer, and the engine gives up after a third of a second.
-                if (left == 1 || !String.valueOf(e.getMessage()).contains("unable to freeze")) {
+                // Docker gives up after a third of a second, but the kernel can take longer on a busy host.
+                if (attemptsLeft == 1 || !String.valueOf(e.getMessage()).contains("unable to freeze")) {
                     throw e;
                 }
             }
@@ -261,13 +269,13 @@ final class ContainerMachine extends Machine {
 
     @Override
     public void unpause() {
-        Engine.client().unpauseContainerCmd(container.getContainerId()).exec();
+        DockerEngine.client().unpauseContainerCmd(container.getContainerId()).exec();
     }
 
     @Override
     public void kill() {
         closeShell();
-        Engine.client().killContainerCmd(container.getContainerId()).exec();
+        DockerEngine.client().killContainerCmd(container.getContainerId()).exec();
         awaitEnd();
     }
 
@@ -282,18 +290,18 @@ final class ContainerMachine extends Machine {
     }
 
     @Override
-    public void favour(int machines) {
-        Engine.client()
+    public void favour(int weight) {
+        DockerEngine.client()
                 .updateContainerCmd(container.getContainerId())
-                .withCpuShares(machines * CPU_SHARES)
+                .withCpuShares(weight * CPU_SHARES)
                 .exec();
     }
 
-    /** Removes the container, and returns all that it has printed. */
+    /** Removes the container and returns its complete log. */
     String remove() {
         closeShell();
-        String printed = container.getLogs();
+        String output = container.getLogs();
         container.stop();
-        return printed;
+        return output;
     }
 }

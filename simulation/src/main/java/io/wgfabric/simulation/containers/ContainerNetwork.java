@@ -16,57 +16,57 @@ import java.util.function.Consumer;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A network of containers on this machine's engine. It needs the images that {@code deploy/images/build} makes. What a
- * killed process left is removed by the next one.
+ * A test network of Docker containers on this host. It requires the images built by {@code deploy/images/build}.
+ * Containers left behind by a killed process are removed on the next run.
  */
 public final class ContainerNetwork extends Network {
-    private static final AtomicInteger NUMBER = new AtomicInteger();
+    private static final AtomicInteger COUNTER = new AtomicInteger();
 
-    private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + NUMBER.incrementAndGet();
-    private final Bridge underlay = Bridge.create(id, Engine.labels(id));
+    private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
+    private final DockerBridge underlay = DockerBridge.create(id, DockerEngine.labels(id));
     private final List<ContainerMachine> machines = new ArrayList<>();
     private final String tag;
     private final boolean privileged;
 
-    private ContainerNetwork(String tag, boolean privileged, Path logs) {
-        super(logs);
+    private ContainerNetwork(String tag, boolean privileged, Path logDirectory) {
+        super(logDirectory);
         this.tag = tag;
         this.privileged = privileged;
         closeAtExit();
     }
 
     /**
-     * Opens a network for the images with this tag.
+     * Creates a network that uses the images with the given tag.
      *
-     * @param say gets a line about what is removed or refused
-     * @throws LabException if there is no engine, or it lacks an image
+     * @param progress receives messages about cleanup and privilege fallback
+     * @throws LabException if Docker is unavailable or an image is missing
      */
-    public static Network open(String tag, Privilege privilege, Path logs, Consumer<String> say) {
-        whyNot(tag).ifPresent(why -> {
-            throw new LabException(why);
+    public static Network open(String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
+        unavailableReason(tag).ifPresent(reason -> {
+            throw new LabException(reason);
         });
-        if (Engine.sweep() > 0) {
-            say.accept("removed the containers of a process that had been killed");
+        if (DockerEngine.removeAbandoned() > 0) {
+            progress.accept("removed the containers of a process that had been killed");
         }
-        boolean refused = privilege == Privilege.AUTO && !Engine.grantsPrivileged(image(Role.PEER, tag));
-        if (refused) {
-            say.accept("the engine refuses privileged containers: nodes get " + Privilege.NET_ADMIN);
+        boolean denied = privilege == ContainerPrivilege.AUTO && !DockerEngine.allowsPrivileged(image(Role.PEER, tag));
+        if (denied) {
+            progress.accept("the engine refuses privileged containers: nodes get " + ContainerPrivilege.NET_ADMIN);
         }
-        return new ContainerNetwork(tag, privilege != Privilege.NET_ADMIN && !refused, logs);
+        return new ContainerNetwork(tag, privilege != ContainerPrivilege.NET_ADMIN && !denied, logDirectory);
     }
 
-    /** Returns the reason why there can be no such network here; empty if there can be one. */
-    public static Optional<String> whyNot(String tag) {
-        return Engine.whyNot(List.of(image(Role.MGMT, tag), image(Role.PEER, tag)));
+    /** Returns the reason why a container network cannot be created on this host, or empty if it can. */
+    public static Optional<String> unavailableReason(String tag) {
+        return DockerEngine.unavailableReason(List.of(image(Role.MGMT, tag), image(Role.PEER, tag)));
     }
 
-    /** Skips the test that calls it, and says why; with {@code -Dfabric.engine=required} it fails instead. */
-    public static void skip(String why) {
+    /** Skips the calling test and prints the reason. With {@code -Dfabric.engine=required}, fails the test instead. */
+    public static void skipTest(String reason) {
         if ("required".equals(System.getProperty("fabric.engine"))) {
-            throw new LabException(why);
+            throw new LabException(reason);
         }
-        System.out.println("skipped: " + why);
-        throw new TestAbortedException(why);
+        System.out.println("skipped: " + reason);
+        throw new TestAbortedException(reason);
     }
 
     private static String image(Role role, String tag) {
@@ -77,7 +77,7 @@ public final class ContainerNetwork extends Network {
         return image(role, tag);
     }
 
-    Bridge underlay() {
+    DockerBridge underlay() {
         return underlay;
     }
 
@@ -100,14 +100,14 @@ public final class ContainerNetwork extends Network {
 
     @Override
     protected void removeMachines() {
-        Parallel.map(machines, each -> Trees.write(logs().resolve(each + ".log"), each.remove()));
-        // Another thread may have been about to start one.
-        Engine.removeContainers(id);
+        Parallel.map(machines, machine -> Trees.write(logs().resolve(machine + ".log"), machine.remove()));
+        // Another thread may have been starting a container concurrently.
+        DockerEngine.removeContainers(id);
         underlay.close();
     }
 
     @Override
     public List<String> leftovers() {
-        return Shell.words(Engine.namesOf(id), super.leftovers());
+        return Shell.words(DockerEngine.resourceNames(id), super.leftovers());
     }
 }

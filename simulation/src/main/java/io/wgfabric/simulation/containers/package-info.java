@@ -1,4 +1,4 @@
-/** Machines that are containers of the images that users run. */
+/** Test machines backed by Docker containers that run the production images. */
 @NullMarked
 package io.wgfabric.simulation.containers;
 

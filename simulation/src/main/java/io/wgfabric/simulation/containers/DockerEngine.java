@@ -17,35 +17,37 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.testcontainers.DockerClientFactory;
 
-/** The container engine of this machine, with the containers and networks of clusters. Thread-safe. */
-final class Engine {
-    /** The label of every container and network that names its cluster. */
+/** Manages the containers and networks of test clusters in the local Docker engine. Thread-safe. */
+final class DockerEngine {
+    /** The label that identifies the cluster of a container or network. */
     static final String CLUSTER_LABEL = "io.wgfabric.cluster";
 
-    /** The label of every container and network that names the process that made it. */
+    /** The label that identifies the process that created a container or network. */
     static final String OWNER_LABEL = "io.wgfabric.owner";
 
-    private static final Logger LOG = Logger.getLogger(Engine.class.getName());
+    private static final Logger LOG = Logger.getLogger(DockerEngine.class.getName());
 
-    /**
-     * The loggers to silence. They are kept, since java.util.logging forgets the level of a logger that nobody holds.
-     */
-    private static final List<Logger> CHATTERERS =
+    /** Strong references to the silenced loggers. java.util.logging loses the level of a garbage-collected logger. */
+    private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger("org.testcontainers"), Logger.getLogger("tc"));
 
     static {
-        CHATTERERS.forEach(logger -> logger.setLevel(Level.OFF));
+        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.OFF));
     }
 
-    private Engine() {}
+    private DockerEngine() {}
 
-    /** @throws IllegalStateException if there is no engine */
+    /**
+     * Returns the shared Docker client.
+     *
+     * @throws IllegalStateException if Docker is unavailable
+     */
     static DockerClient client() {
         return DockerClientFactory.instance().client();
     }
 
-    /** Returns the reason why there can be no cluster with these images here; empty if there can be one. */
-    static Optional<String> whyNot(List<String> images) {
+    /** Returns the reason why the given images cannot run on this host, or empty if they can. */
+    static Optional<String> unavailableReason(List<String> images) {
         try {
             for (String image : images) {
                 client().inspectImageCmd(image).exec();
@@ -59,8 +61,8 @@ final class Engine {
         }
     }
 
-    /** Returns whether a privileged container starts; an engine that lacks rights itself refuses that. */
-    static boolean grantsPrivileged(String image) {
+    /** Returns whether Docker can start a privileged container. An engine that is itself unprivileged cannot. */
+    static boolean allowsPrivileged(String image) {
         String id = client().createContainerCmd(image)
                 .withLabels(labels("probe"))
                 .withEntrypoint("/bin/sleep", "0")
@@ -81,7 +83,7 @@ final class Engine {
         return Map.of(CLUSTER_LABEL, cluster, OWNER_LABEL, owner(ProcessHandle.current()));
     }
 
-    /** Names a process by host, process id and start: a process id is used again, all three together are not. */
+    /** Identifies a process by host name, PID and start time, because PIDs alone are reused. */
     private static String owner(ProcessHandle process) {
         long start = process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
         return hostName() + "/" + process.pid() + "/" + start;
@@ -95,7 +97,7 @@ final class Engine {
         }
     }
 
-    /** Returns whether the owner was a process of this host that has ended. */
+    /** Returns whether the owner label refers to a process on this host that has exited. */
     static boolean isAbandoned(String owner) {
         String[] parts = owner.split("/", -1);
         if (parts.length != 3 || !parts[0].equals(hostName())) {
@@ -111,34 +113,34 @@ final class Engine {
     }
 
     /**
-     * Removes the containers and networks that killed processes left behind.
+     * Removes the containers and networks left behind by killed processes.
      *
-     * @return how many containers there were
+     * @return the number of containers removed
      */
-    static int sweep() {
-        int swept = 0;
+    static int removeAbandoned() {
+        int removed = 0;
         for (Container container : client().listContainersCmd()
                 .withShowAll(true)
                 .withLabelFilter(List.of(OWNER_LABEL))
                 .exec()) {
             if (isAbandoned(container.getLabels().getOrDefault(OWNER_LABEL, ""))) {
                 remove(container.getId());
-                swept++;
+                removed++;
             }
         }
         for (Network network : client().listNetworksCmd().exec()) {
             if (isAbandoned(network.getLabels().getOrDefault(OWNER_LABEL, ""))) {
-                removeIfItMay(network);
+                tryRemoveNetwork(network);
             }
         }
-        return swept;
+        return removed;
     }
 
     /**
-     * Removes a network if the engine lets it go. An engine can hold an empty network to be in use until it is started
-     * again; that only keeps its subnet taken.
+     * Removes a network on a best-effort basis. Docker can report an empty network as in use until it restarts, which
+     * only keeps the subnet allocated.
      */
-    private static void removeIfItMay(Network network) {
+    private static void tryRemoveNetwork(Network network) {
         try {
             client().removeNetworkCmd(network.getId()).exec();
         } catch (DockerException e) {
@@ -159,8 +161,8 @@ final class Engine {
         containers(cluster).forEach(container -> remove(container.getId()));
     }
 
-    /** Returns the names of the containers and networks of a cluster. */
-    static List<String> namesOf(String cluster) {
+    /** Returns the names of a cluster's containers and networks. */
+    static List<String> resourceNames(String cluster) {
         List<String> names = new ArrayList<>();
         containers(cluster).forEach(container -> names.addAll(List.of(container.getNames())));
         for (Network network : client().listNetworksCmd().exec()) {
@@ -171,7 +173,7 @@ final class Engine {
         return names;
     }
 
-    /** Removes a container with its volumes; nothing happens if it is gone. */
+    /** Removes a container and its volumes, if it still exists. */
     static void remove(String container) {
         try {
             client().removeContainerCmd(container)

@@ -10,31 +10,36 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The network below the overlay, one bridge of the engine. Every node has an address of its own that stays the same
- * when its container is cut off and connected again. Thread-safe.
+ * The Docker bridge network that serves as the underlay. Each container has a static address that survives a disconnect
+ * and reconnect. Thread-safe.
  */
-final class Bridge implements AutoCloseable {
-    private static final int ATTEMPTS = 5;
+final class DockerBridge implements AutoCloseable {
+    private static final int MAX_ATTEMPTS = 5;
 
     private final String id;
     private final Prefix subnet;
 
-    private Bridge(String id, Prefix subnet) {
+    private DockerBridge(String id, Prefix subnet) {
         this.id = id;
         this.subnet = subnet;
     }
 
-    /** @throws LabException if the engine has no subnet left */
-    static Bridge create(String name, Map<String, String> labels) {
+    /**
+     * Creates a bridge network on a free subnet.
+     *
+     * @throws LabException if Docker has no free subnet
+     */
+    static DockerBridge create(String name, Map<String, String> labels) {
         for (int attempt = 1; ; attempt++) {
-            Prefix subnet = freeSubnet(name, labels);
+            Prefix subnet = findFreeSubnet(name, labels);
             try {
-                return new Bridge(
-                        make(name, labels, new Ipam().withConfig(new Ipam.Config().withSubnet(subnet.toString()))),
+                return new DockerBridge(
+                        createNetwork(
+                                name, labels, new Ipam().withConfig(new Ipam.Config().withSubnet(subnet.toString()))),
                         subnet);
             } catch (DockerException e) {
-                // Somebody else took the subnet in the meantime.
-                if (attempt == ATTEMPTS) {
+                // Another process took the subnet in the meantime.
+                if (attempt == MAX_ATTEMPTS) {
                     throw new LabException("the engine makes no network: " + e.getMessage(), e);
                 }
             }
@@ -42,13 +47,13 @@ final class Bridge implements AutoCloseable {
     }
 
     /**
-     * Returns a free subnet that the engine chooses. Containers can have fixed addresses only in a network whose subnet
-     * was named, so the engine first makes a network without a name for it, which is removed again.
+     * Returns a free subnet chosen by Docker. Static container addresses require an explicitly configured subnet, so
+     * this method creates a temporary network, reads its subnet and removes it.
      */
-    private static Prefix freeSubnet(String name, Map<String, String> labels) {
-        String probe = make(name + "-probe", labels, new Ipam());
+    private static Prefix findFreeSubnet(String name, Map<String, String> labels) {
+        String probe = createNetwork(name + "-probe", labels, new Ipam());
         try {
-            List<Ipam.Config> configs = Engine.client()
+            List<Ipam.Config> configs = DockerEngine.client()
                     .inspectNetworkCmd()
                     .withNetworkId(probe)
                     .exec()
@@ -60,12 +65,12 @@ final class Bridge implements AutoCloseable {
                     .findFirst()
                     .orElseThrow(() -> new LabException("the engine gives networks no IPv4 subnet"));
         } finally {
-            Engine.client().removeNetworkCmd(probe).exec();
+            DockerEngine.client().removeNetworkCmd(probe).exec();
         }
     }
 
-    private static String make(String name, Map<String, String> labels, Ipam ipam) {
-        return Engine.client()
+    private static String createNetwork(String name, Map<String, String> labels, Ipam ipam) {
+        return DockerEngine.client()
                 .createNetworkCmd()
                 .withName(name)
                 .withDriver("bridge")
@@ -84,7 +89,7 @@ final class Bridge implements AutoCloseable {
     }
 
     void disconnect(String container) {
-        Engine.client()
+        DockerEngine.client()
                 .disconnectFromNetworkCmd()
                 .withContainerId(container)
                 .withNetworkId(id)
@@ -93,7 +98,7 @@ final class Bridge implements AutoCloseable {
     }
 
     void connect(String container, Address address) {
-        Engine.client()
+        DockerEngine.client()
                 .connectToNetworkCmd()
                 .withContainerId(container)
                 .withNetworkId(id)
@@ -104,6 +109,6 @@ final class Bridge implements AutoCloseable {
 
     @Override
     public void close() {
-        Engine.client().removeNetworkCmd(id).exec();
+        DockerEngine.client().removeNetworkCmd(id).exec();
     }
 }

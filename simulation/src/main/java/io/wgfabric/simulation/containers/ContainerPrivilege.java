@@ -1,0 +1,32 @@
+package io.wgfabric.simulation.containers;
+
+import java.util.Locale;
+
+/** The additional privileges granted to a node's container. */
+public enum ContainerPrivilege {
+    /** Uses {@link #PRIVILEGED} if Docker allows it; otherwise reports a fallback to {@link #NET_ADMIN}. */
+    AUTO,
+    /** Runs a fully privileged container. */
+    PRIVILEGED,
+    /** Grants the NET_ADMIN capability and {@code /dev/net/tun}, which is all that a node needs. */
+    NET_ADMIN;
+
+    /**
+     * Parses {@code auto}, {@code privileged} or {@code net-admin}.
+     *
+     * @throws IllegalArgumentException for any other value, with a message suitable for users
+     */
+    public static ContainerPrivilege parse(String text) {
+        for (ContainerPrivilege privilege : values()) {
+            if (privilege.toString().equals(text)) {
+                return privilege;
+            }
+        }
+        throw new IllegalArgumentException("a privilege is auto, privileged or net-admin, not '" + text + "'");
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
