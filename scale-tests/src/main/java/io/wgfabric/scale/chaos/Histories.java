@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.simulation.history.CheckResult;
-import io.wgfabric.simulation.history.Checker;
-import io.wgfabric.simulation.history.History;
-import io.wgfabric.simulation.history.Model;
+import io.wgfabric.simulation.history.LinearizabilityChecker;
+import io.wgfabric.simulation.history.LinearizabilityResult;
 import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.history.OperationHistory;
+import io.wgfabric.simulation.history.SequentialModel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,16 +16,16 @@ final class Histories<S, I, O> {
     private static final long BUDGET = 2_000_000;
 
     private final String kind;
-    private final Model<S, I, O> model;
-    private final Map<String, History<I, O>> parts = new ConcurrentHashMap<>();
+    private final SequentialModel<S, I, O> model;
+    private final Map<String, OperationHistory<I, O>> parts = new ConcurrentHashMap<>();
 
-    Histories(String kind, Model<S, I, O> model) {
+    Histories(String kind, SequentialModel<S, I, O> model) {
         this.kind = kind;
         this.model = model;
     }
 
     void add(String key, Operation<I, O> operation) {
-        parts.computeIfAbsent(key, name -> new History<>()).add(operation);
+        parts.computeIfAbsent(key, name -> new OperationHistory<>()).add(operation);
     }
 
     /** @param undecided how many objects had a history too hard to judge */
@@ -35,15 +35,15 @@ final class Histories<S, I, O> {
     Judged judge(Consumer<String> violation) {
         int operations = 0;
         int undecided = 0;
-        for (Map.Entry<String, History<I, O>> part : parts.entrySet()) {
+        for (Map.Entry<String, OperationHistory<I, O>> part : parts.entrySet()) {
             List<Operation<I, O>> history = part.getValue().operations();
             operations += history.size();
-            CheckResult<I, O> verdict = Checker.check(model, history, BUDGET);
-            if (verdict instanceof CheckResult.Violated<I, O> violated) {
+            LinearizabilityResult<I, O> verdict = LinearizabilityChecker.check(model, history, BUDGET);
+            if (verdict instanceof LinearizabilityResult.NotLinearizable<I, O> violated) {
                 violation.accept("not linearizable: " + kind + " " + part.getKey() + "\n  possible up to: "
                         + lines(violated.order()) + "\n  then one of: " + lines(violated.stuck()) + "\n  of: "
                         + lines(history));
-            } else if (verdict instanceof CheckResult.Undecided<I, O>) {
+            } else if (verdict instanceof LinearizabilityResult.Inconclusive<I, O>) {
                 undecided++;
             }
         }

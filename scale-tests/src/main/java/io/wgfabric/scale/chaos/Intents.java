@@ -8,9 +8,9 @@ import io.wgfabric.scale.chaos.Asker.Answer;
 import io.wgfabric.scale.chaos.Asker.Request;
 import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
-import io.wgfabric.simulation.history.AddressLease;
-import io.wgfabric.simulation.history.CountedToken;
-import io.wgfabric.simulation.history.NodeLife;
+import io.wgfabric.simulation.history.AddressLeaseModel;
+import io.wgfabric.simulation.history.JoinTokenModel;
+import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.Operation;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -64,7 +64,7 @@ final class Intents {
                 ledger.tokenHistories.add(
                         key,
                         Operation.of(
-                                "create", invoked, returned, new CountedToken.Create(uses), new CountedToken.Done()));
+                                "create", invoked, returned, new JoinTokenModel.Create(uses), new JoinTokenModel.Ok()));
             } else if (!answer.slug().equals("address-taken") || address == null) {
                 ledger.violation("a token was refused: " + answer);
             }
@@ -72,7 +72,7 @@ final class Intents {
 
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
-            ledger.tokenHistories.add(key, Operation.indeterminate("create", invoked, new CountedToken.Create(uses)));
+            ledger.tokenHistories.add(key, Operation.indeterminate("create", invoked, new JoinTokenModel.Create(uses)));
         }
     }
 
@@ -134,18 +134,24 @@ final class Intents {
 
         @Override
         public void answered(Ledger ledger, long invoked, long returned, Answer answer) {
-            CountedToken.Answer use = use(answer);
+            JoinTokenModel.Response use = use(answer);
             if (use == null) {
                 ledger.violation("a join was refused: " + answer);
                 return;
             }
             ledger.tokenHistories.add(
-                    token.key(), Operation.of(key, invoked, returned, new CountedToken.Use(key), use));
+                    token.key(), Operation.of(key, invoked, returned, new JoinTokenModel.Use(key), use));
             boolean taken = answer.slug().equals("address-taken");
-            boolean joined = use instanceof CountedToken.Done;
+            boolean joined = use instanceof JoinTokenModel.Ok;
             if (joined) {
                 ledger.nodeHistories.add(
-                        key, Operation.of("join", invoked, returned, NodeLife.Ask.JOIN, NodeLife.Answer.DONE));
+                        key,
+                        Operation.of(
+                                "join",
+                                invoked,
+                                returned,
+                                NodeLifecycleModel.Request.JOIN,
+                                NodeLifecycleModel.Response.OK));
             }
             String fixed = token.address();
             if (fixed != null && (joined || taken)) {
@@ -155,8 +161,8 @@ final class Intents {
                                 "join",
                                 invoked,
                                 returned,
-                                new AddressLease.Take(key),
-                                taken ? new AddressLease.Refused() : new AddressLease.Done()));
+                                new AddressLeaseModel.Acquire(key),
+                                taken ? new AddressLeaseModel.Rejection() : new AddressLeaseModel.Ok()));
             }
             if (answer.ok()) {
                 remember(ledger, answer);
@@ -173,26 +179,26 @@ final class Intents {
             ledger.admitted(new NodeFact(key, id, address, token));
         }
 
-        private static CountedToken.@Nullable Answer use(Answer answer) {
+        private static JoinTokenModel.@Nullable Response use(Answer answer) {
             if (answer.ok() || isGone(answer)) {
-                return new CountedToken.Done();
+                return new JoinTokenModel.Ok();
             }
             return switch (answer.slug()) {
-                case "token-used-up" -> new CountedToken.UsedUp();
-                case "token-revoked" -> new CountedToken.Revoked();
-                case "token-unknown" -> new CountedToken.Unknown();
-                case "address-taken" -> new CountedToken.Declined();
+                case "token-used-up" -> new JoinTokenModel.TokenExhausted();
+                case "token-revoked" -> new JoinTokenModel.TokenRevoked();
+                case "token-unknown" -> new JoinTokenModel.TokenNotFound();
+                case "address-taken" -> new JoinTokenModel.OtherRejection();
                 default -> null;
             };
         }
 
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
-            ledger.tokenHistories.add(token.key(), Operation.indeterminate(key, invoked, new CountedToken.Use(key)));
-            ledger.nodeHistories.add(key, Operation.indeterminate("join", invoked, NodeLife.Ask.JOIN));
+            ledger.tokenHistories.add(token.key(), Operation.indeterminate(key, invoked, new JoinTokenModel.Use(key)));
+            ledger.nodeHistories.add(key, Operation.indeterminate("join", invoked, NodeLifecycleModel.Request.JOIN));
             if (token.address() != null) {
                 ledger.addressHistories.add(
-                        token.address(), Operation.indeterminate("join", invoked, new AddressLease.Take(key)));
+                        token.address(), Operation.indeterminate("join", invoked, new AddressLeaseModel.Acquire(key)));
             }
         }
     }
@@ -225,19 +231,19 @@ final class Intents {
                             "revoke",
                             invoked,
                             returned,
-                            new CountedToken.Revoke(),
-                            answer.ok() ? new CountedToken.Done() : new CountedToken.Unknown()));
+                            new JoinTokenModel.Revoke(),
+                            answer.ok() ? new JoinTokenModel.Ok() : new JoinTokenModel.TokenNotFound()));
         }
 
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
             ledger.tokenHistories.add(
-                    token.key(), Operation.indeterminate("revoke", invoked, new CountedToken.Revoke()));
+                    token.key(), Operation.indeterminate("revoke", invoked, new JoinTokenModel.Revoke()));
         }
     }
 
     /** @param ask one of those that change a member */
-    record ChangeNode(String key, NodeFact node, NodeLife.Ask ask) implements Intent {
+    record ChangeNode(String key, NodeFact node, NodeLifecycleModel.Request ask) implements Intent {
         @Override
         public Request request() {
             String path = "/v1/nodes/" + node.id();
@@ -259,7 +265,7 @@ final class Intents {
          * may be gone.
          */
         private boolean isOfNow(Answer answer) {
-            return ask != NodeLife.Ask.REMOVE && answer.slug().equals("node-unknown");
+            return ask != NodeLifecycleModel.Request.REMOVE && answer.slug().equals("node-unknown");
         }
 
         @Override
@@ -277,17 +283,22 @@ final class Intents {
                 ledger.nodeHistories.add(node.name(), Operation.indeterminate(ask.name(), invoked, ask));
                 ledger.nodeHistories.add(
                         node.name(),
-                        Operation.of(ask.name(), invoked, returned, NodeLife.Ask.LOOK, NodeLife.Answer.UNKNOWN));
+                        Operation.of(
+                                ask.name(),
+                                invoked,
+                                returned,
+                                NodeLifecycleModel.Request.READ,
+                                NodeLifecycleModel.Response.NOT_FOUND));
                 return;
             }
-            NodeLife.Answer outcome = outcome(answer);
+            NodeLifecycleModel.Response outcome = outcome(answer);
             if (outcome == null) {
                 ledger.violation("a change was refused: " + answer);
                 return;
             }
             ledger.nodeHistories.add(node.name(), Operation.of(ask.name(), invoked, returned, ask, outcome));
-            if (ask == NodeLife.Ask.REMOVE
-                    && outcome == NodeLife.Answer.DONE
+            if (ask == NodeLifecycleModel.Request.REMOVE
+                    && outcome == NodeLifecycleModel.Response.OK
                     && node.token().address() != null) {
                 ledger.addressHistories.add(
                         node.token().address(),
@@ -295,18 +306,18 @@ final class Intents {
                                 "remove",
                                 invoked,
                                 returned,
-                                new AddressLease.GiveBack(node.name()),
-                                new AddressLease.Done()));
+                                new AddressLeaseModel.Release(node.name()),
+                                new AddressLeaseModel.Ok()));
             }
         }
 
-        private static NodeLife.@Nullable Answer outcome(Answer answer) {
+        private static NodeLifecycleModel.@Nullable Response outcome(Answer answer) {
             if (answer.ok()) {
-                return NodeLife.Answer.DONE;
+                return NodeLifecycleModel.Response.OK;
             }
             return switch (answer.slug()) {
-                case "node-unknown" -> NodeLife.Answer.UNKNOWN;
-                case "node-wrong-state" -> NodeLife.Answer.WRONG_STATE;
+                case "node-unknown" -> NodeLifecycleModel.Response.NOT_FOUND;
+                case "node-wrong-state" -> NodeLifecycleModel.Response.WRONG_STATE;
                 default -> null;
             };
         }
@@ -314,10 +325,10 @@ final class Intents {
         @Override
         public void indeterminate(Ledger ledger, long invoked) {
             ledger.nodeHistories.add(node.name(), Operation.indeterminate(ask.name(), invoked, ask));
-            if (ask == NodeLife.Ask.REMOVE && node.token().address() != null) {
+            if (ask == NodeLifecycleModel.Request.REMOVE && node.token().address() != null) {
                 ledger.addressHistories.add(
                         node.token().address(),
-                        Operation.indeterminate("remove", invoked, new AddressLease.GiveBack(node.name())));
+                        Operation.indeterminate("remove", invoked, new AddressLeaseModel.Release(node.name())));
             }
         }
     }

@@ -1,9 +1,9 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.simulation.history.AddressLease;
-import io.wgfabric.simulation.history.CountedToken;
-import io.wgfabric.simulation.history.FirstAnswer;
-import io.wgfabric.simulation.history.NodeLife;
+import io.wgfabric.simulation.history.AddressLeaseModel;
+import io.wgfabric.simulation.history.IdempotencyModel;
+import io.wgfabric.simulation.history.JoinTokenModel;
+import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.Operation;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,13 +41,13 @@ final class Ledger {
     /** @param outcome the outcome as the audit chain must have it; null if either is possible */
     record Expected(String request, @Nullable String outcome) {}
 
-    final Histories<CountedToken.Token, CountedToken.Ask, CountedToken.Answer> tokenHistories =
-            new Histories<>("token", new CountedToken());
-    final Histories<NodeLife.State, NodeLife.Ask, NodeLife.Answer> nodeHistories =
-            new Histories<>("node", new NodeLife());
-    final Histories<AddressLease.Lease, AddressLease.Ask, AddressLease.Answer> addressHistories =
-            new Histories<>("address", new AddressLease());
-    final Histories<String, String, String> answerHistories = new Histories<>("request", new FirstAnswer());
+    final Histories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> tokenHistories =
+            new Histories<>("token", new JoinTokenModel());
+    final Histories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response> nodeHistories =
+            new Histories<>("node", new NodeLifecycleModel());
+    final Histories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response> addressHistories =
+            new Histories<>("address", new AddressLeaseModel());
+    final Histories<String, String, String> answerHistories = new Histories<>("request", new IdempotencyModel());
 
     final Map<String, TokenFact> tokens = new ConcurrentHashMap<>();
     final Map<String, NodeFact> nodes = new ConcurrentHashMap<>();

@@ -4,7 +4,7 @@ import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
-import io.wgfabric.simulation.history.AddressLease;
+import io.wgfabric.simulation.history.AddressLeaseModel;
 import io.wgfabric.simulation.history.Operation;
 import io.wgfabric.simulation.machine.LabException;
 import java.time.Duration;
@@ -91,8 +91,8 @@ final class Verification {
                                 "look",
                                 invoked,
                                 returned,
-                                new AddressLease.Look(),
-                                new AddressLease.Held(names.get(token.address()))));
+                                new AddressLeaseModel.Read(),
+                                new AddressLeaseModel.CurrentHolder(names.get(token.address()))));
             }
         });
     }

@@ -11,8 +11,8 @@ import io.wgfabric.scale.chaos.Ledger.Expected;
 import io.wgfabric.scale.chaos.Ledger.NodeFact;
 import io.wgfabric.scale.chaos.Ledger.TokenFact;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.history.CountedToken;
-import io.wgfabric.simulation.history.NodeLife;
+import io.wgfabric.simulation.history.JoinTokenModel;
+import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.Operation;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
@@ -187,13 +187,13 @@ final class Workload {
         }
     }
 
-    private NodeLife.Ask changeOf(Random random) {
+    private NodeLifecycleModel.Request changeOf(Random random) {
         int removals = liveNodes() > NODES_MANY ? 80 : 35;
         int dice = random.nextInt(100);
         if (dice < removals) {
-            return NodeLife.Ask.REMOVE;
+            return NodeLifecycleModel.Request.REMOVE;
         }
-        return random.nextBoolean() ? NodeLife.Ask.QUARANTINE : NodeLife.Ask.RELEASE;
+        return random.nextBoolean() ? NodeLifecycleModel.Request.QUARANTINE : NodeLifecycleModel.Request.RELEASE;
     }
 
     private String name(String kind) {
@@ -269,7 +269,7 @@ final class Workload {
             synchronized (liveNodes) {
                 liveNodes.add(fact);
             }
-        } else if (intent instanceof ChangeNode change && change.ask() == NodeLife.Ask.REMOVE) {
+        } else if (intent instanceof ChangeNode change && change.ask() == NodeLifecycleModel.Request.REMOVE) {
             synchronized (liveNodes) {
                 // Some nodes are kept here: then others ask about a node that has gone.
                 if (answer.ok() ? change.node().id().hashCode() % 3 != 0 : true) {
@@ -345,11 +345,12 @@ final class Workload {
     /** @param row the row of the token, or of another token if this one has none */
     void tokenSeen(TokenFact token, JsonNode row, long invoked, long returned) {
         boolean there = row.path("id").asString("").equals(token.id());
-        CountedToken.Answer seen = there
-                ? new CountedToken.Seen(
+        JoinTokenModel.Response seen = there
+                ? new JoinTokenModel.ReadResult(
                         row.path("used").asInt(-1), row.path("revoked").isString())
-                : new CountedToken.Unknown();
-        ledger.tokenHistories.add(token.key(), Operation.of("look", invoked, returned, new CountedToken.Look(), seen));
+                : new JoinTokenModel.TokenNotFound();
+        ledger.tokenHistories.add(
+                token.key(), Operation.of("look", invoked, returned, new JoinTokenModel.Read(), seen));
     }
 
     private void lookAtNode(FabricNode host, NodeFact node) {
@@ -364,16 +365,17 @@ final class Workload {
 
     /** @param row the row of the node, or of another node if this one has none */
     void nodeSeen(NodeFact node, JsonNode row, long invoked, long returned) {
-        NodeLife.Answer seen = NodeLife.Answer.UNKNOWN;
+        NodeLifecycleModel.Response seen = NodeLifecycleModel.Response.NOT_FOUND;
         if (row.path("id").asString("").equals(node.id())) {
             boolean quarantined = row.path("status").asString("").equals("quarantined");
-            seen = quarantined ? NodeLife.Answer.SEEN_QUARANTINED : NodeLife.Answer.SEEN_ACTIVE;
+            seen = quarantined ? NodeLifecycleModel.Response.READ_QUARANTINED : NodeLifecycleModel.Response.READ_ACTIVE;
             String address = row.path("addresses").path(0).asString("");
             if (!address.equals(node.address())) {
                 ledger.violation("node " + node.id() + " has " + address + " and was given " + node.address());
             }
         }
-        ledger.nodeHistories.add(node.name(), Operation.of("look", invoked, returned, NodeLife.Ask.LOOK, seen));
+        ledger.nodeHistories.add(
+                node.name(), Operation.of("look", invoked, returned, NodeLifecycleModel.Request.READ, seen));
     }
 
     private void lookAtStatus(FabricNode host) {

@@ -3,13 +3,13 @@ package io.wgfabric.simulation.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of one process and the answer that it got. An operation whose answer never came is indeterminate: it may
- * take effect at any time after it was invoked, or never.
+ * One request of a client process and its response, as recorded in a history. An operation without a response is
+ * indeterminate: it may take effect at any time after its invocation, or never.
  *
- * @param process the name of the process that asked, for people
- * @param invoked when it was asked, by a clock that all processes share; the unit does not matter
- * @param returned when the answer was there, not before {@code invoked}; {@link #NEVER} if none came
- * @param output the answer; null exactly where none came
+ * @param process the name of the client process, for diagnostics
+ * @param invoked the invocation time, in any unit, on a clock shared by all processes
+ * @param returned the return time, not before {@code invoked}, or {@link #NEVER} if there was no response
+ * @param output the response; null if and only if there was none
  */
 public record Operation<I, O>(
         String process,
@@ -33,7 +33,7 @@ public record Operation<I, O>(
         return new Operation<>(process, invoked, returned, input, output);
     }
 
-    /** Makes an operation that never returned. */
+    /** Creates an operation that never returned. */
     public static <I, O> Operation<I, O> indeterminate(String process, long invoked, I input) {
         return new Operation<>(process, invoked, NEVER, input, null);
     }

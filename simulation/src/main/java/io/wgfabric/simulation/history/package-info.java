@@ -1,4 +1,6 @@
-/** Checks whether a history of concurrent operations could have come from one thing that does them one at a time. */
+/**
+ * A linearizability checker for histories of concurrent operations, and the sequential models that it checks against.
+ */
 @NullMarked
 package io.wgfabric.simulation.history;
 

@@ -1,4 +1,4 @@
-/** Tests of what the checker accepts and what it rejects. */
+/** Tests for the linearizability checker and its models. */
 @NullMarked
 package io.wgfabric.simulation.history;
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Operations as processes saw them, in any order. Thread-safe. */
-public final class History<I, O> {
+/** An unordered record of the operations that concurrent client processes observed. Thread-safe. */
+public final class OperationHistory<I, O> {
     private final List<Operation<I, O>> operations = new ArrayList<>();
 
     public synchronized void add(Operation<I, O> operation) {
@@ -23,15 +23,16 @@ public final class History<I, O> {
     }
 
     /**
-     * Returns the operations of each key. Keys that are independent of each other may be judged alone: a history is
-     * linearizable exactly if those of its objects are (Herlihy and Wing 1990, theorem 1).
+     * Groups the operations by key. Independent keys can be checked separately, because a history is linearizable if
+     * and only if each object's subhistory is (Herlihy and Wing 1990, theorem 1).
      */
     public <K> Map<K, List<Operation<I, O>>> partition(Function<? super I, ? extends K> key) {
-        Map<K, List<Operation<I, O>>> parts = new LinkedHashMap<>();
+        Map<K, List<Operation<I, O>>> partitions = new LinkedHashMap<>();
         for (Operation<I, O> operation : operations()) {
-            parts.computeIfAbsent(key.apply(operation.input()), k -> new ArrayList<>())
+            partitions
+                    .computeIfAbsent(key.apply(operation.input()), k -> new ArrayList<>())
                     .add(operation);
         }
-        return parts;
+        return partitions;
     }
 }

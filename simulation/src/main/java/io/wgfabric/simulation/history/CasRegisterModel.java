@@ -1,0 +1,53 @@
+package io.wgfabric.simulation.history;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A sequential model of a register that supports read, write and compare-and-set. */
+public final class CasRegisterModel
+        implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
+
+    /** An operation on the register. */
+    public sealed interface Request {}
+
+    public record Read() implements Request {}
+
+    public record Write(long value) implements Request {}
+
+    /** Writes {@code value} if the register holds {@code expected}. */
+    public record CompareAndSet(long expected, long value) implements Request {}
+
+    /** The response to a register operation. */
+    public sealed interface Response {}
+
+    public record ReadResult(long value) implements Response {}
+
+    /**
+     * The response to a write or compare-and-set.
+     *
+     * @param succeeded false if a compare-and-set found a different value
+     */
+    public record WriteResult(boolean succeeded) implements Response {}
+
+    @Override
+    public Long initial() {
+        return 0L;
+    }
+
+    @Override
+    public @Nullable Long step(Long state, Request input, @Nullable Response output) {
+        if (input instanceof Write write) {
+            return matches(output, new WriteResult(true)) ? write.value() : null;
+        }
+        if (input instanceof CompareAndSet cas) {
+            boolean succeeded = state == cas.expected();
+            Long next = succeeded ? (Long) cas.value() : state;
+            return matches(output, new WriteResult(succeeded)) ? next : null;
+        }
+        return matches(output, new ReadResult(state)) ? state : null;
+    }
+
+    private static boolean matches(@Nullable Response actual, Response expected) {
+        return actual == null || Objects.equals(actual, expected);
+    }
+}

@@ -1,0 +1,108 @@
+package io.wgfabric.simulation.history;
+
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sequential model of a join token with a limited number of uses. A retry with the same request ID returns the
+ * original response and does not consume another use.
+ */
+public final class JoinTokenModel
+        implements SequentialModel<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> {
+
+    /**
+     * The state of the token.
+     *
+     * @param maxUses the maximum number of joins, or 0 before the token is created
+     * @param responses the response for each request ID
+     */
+    public record TokenState(int maxUses, int used, boolean revoked, SortedMap<String, Response> responses) {
+        boolean exists() {
+            return maxUses > 0;
+        }
+    }
+
+    /** An operation on the token. */
+    public sealed interface Request {}
+
+    public record Create(int maxUses) implements Request {}
+
+    public record Use(String requestId) implements Request {}
+
+    public record Revoke() implements Request {}
+
+    public record Read() implements Request {}
+
+    /** The response to a token operation. */
+    public sealed interface Response {}
+
+    /** The operation succeeded. */
+    public record Ok() implements Response {}
+
+    public record TokenExhausted() implements Response {}
+
+    public record TokenRevoked() implements Response {}
+
+    public record TokenNotFound() implements Response {}
+
+    /** The token was valid, but the join was rejected for another reason. No use was consumed. */
+    public record OtherRejection() implements Response {}
+
+    /** The response to {@link Read}. */
+    public record ReadResult(int used, boolean revoked) implements Response {}
+
+    @Override
+    public TokenState initial() {
+        return new TokenState(0, 0, false, new TreeMap<>());
+    }
+
+    @Override
+    public @Nullable TokenState step(TokenState token, Request input, @Nullable Response output) {
+        if (input instanceof Create create) {
+            // A retried creation returns the original response.
+            TokenState next = token.exists() ? token : new TokenState(create.maxUses(), 0, false, token.responses());
+            return matches(output, new Ok()) ? next : null;
+        }
+        if (input instanceof Use use) {
+            return use(token, use.requestId(), output);
+        }
+        if (input instanceof Revoke) {
+            TokenState next =
+                    token.exists() ? new TokenState(token.maxUses(), token.used(), true, token.responses()) : token;
+            return matches(output, token.exists() ? new Ok() : new TokenNotFound()) ? next : null;
+        }
+        Response expected = token.exists() ? new ReadResult(token.used(), token.revoked()) : new TokenNotFound();
+        return matches(output, expected) ? token : null;
+    }
+
+    private static @Nullable TokenState use(TokenState token, String requestId, @Nullable Response output) {
+        Response previous = token.responses().get(requestId);
+        if (previous != null) {
+            return matches(output, previous) ? token : null;
+        }
+        Response decision = decide(token);
+        Response expected = output instanceof OtherRejection rejection && decision instanceof Ok ? rejection : decision;
+        if (!matches(output, expected)) {
+            return null;
+        }
+        TreeMap<String, Response> responses = new TreeMap<>(token.responses());
+        responses.put(requestId, expected);
+        int used = token.used() + (expected instanceof Ok ? 1 : 0);
+        return new TokenState(token.maxUses(), used, token.revoked(), responses);
+    }
+
+    private static Response decide(TokenState token) {
+        if (!token.exists()) {
+            return new TokenNotFound();
+        }
+        if (token.revoked()) {
+            return new TokenRevoked();
+        }
+        return token.used() < token.maxUses() ? new Ok() : new TokenExhausted();
+    }
+
+    private static boolean matches(@Nullable Response actual, Response expected) {
+        return actual == null || actual.equals(expected);
+    }
+}

@@ -1,0 +1,23 @@
+package io.wgfabric.simulation.history;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sequential specification of an object, against which a concurrent history is checked.
+ *
+ * @param <S> the state type, which must be immutable and implement {@code equals} and {@code hashCode}
+ * @param <I> the request type
+ * @param <O> the response type
+ */
+public interface SequentialModel<S, I, O> {
+
+    S initial();
+
+    /**
+     * Applies one operation to a state.
+     *
+     * @param output the observed response, or null if it is unknown, in which case any response is allowed
+     * @return the next state, or null if the response is not possible in this state
+     */
+    @Nullable S step(S state, I input, @Nullable O output);
+}

@@ -1,0 +1,38 @@
+package io.wgfabric.simulation.history;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A reference linearizability checker that tries every order. It is slow but simple enough to serve as a test oracle.
+ */
+final class BruteForceChecker {
+    private BruteForceChecker() {}
+
+    static <S, I, O> boolean isLinearizable(SequentialModel<S, I, O> model, List<Operation<I, O>> history) {
+        return search(model, model.initial(), history);
+    }
+
+    private static <S, I, O> boolean search(SequentialModel<S, I, O> model, S state, List<Operation<I, O>> remaining) {
+        if (remaining.stream().allMatch(Operation::isIndeterminate)) {
+            return true;
+        }
+        long firstReturn =
+                remaining.stream().mapToLong(Operation::returned).min().orElse(Operation.NEVER);
+        for (Operation<I, O> next : remaining) {
+            // An operation cannot precede one that returned before it was invoked.
+            if (next.invoked() > firstReturn) {
+                continue;
+            }
+            S nextState = model.step(state, next.input(), next.output());
+            if (nextState != null) {
+                List<Operation<I, O>> others = new ArrayList<>(remaining);
+                others.remove(next);
+                if (search(model, nextState, others)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+}

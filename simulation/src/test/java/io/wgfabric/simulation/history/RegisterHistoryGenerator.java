@@ -1,0 +1,105 @@
+package io.wgfabric.simulation.history;
+
+import io.wgfabric.simulation.history.CasRegisterModel.CompareAndSet;
+import io.wgfabric.simulation.history.CasRegisterModel.Read;
+import io.wgfabric.simulation.history.CasRegisterModel.ReadResult;
+import io.wgfabric.simulation.history.CasRegisterModel.Request;
+import io.wgfabric.simulation.history.CasRegisterModel.Response;
+import io.wgfabric.simulation.history.CasRegisterModel.Write;
+import io.wgfabric.simulation.history.CasRegisterModel.WriteResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+
+/** Generates random linearizable histories of a compare-and-set register with concurrent clients. */
+final class RegisterHistoryGenerator {
+    private static final int VALUES = 4;
+
+    private RegisterHistoryGenerator() {}
+
+    /**
+     * Generates a history in which each operation takes effect at a distinct point between its invocation and its
+     * return.
+     */
+    static List<Operation<Request, Response>> generate(Random random, int processes, int count) {
+        List<Operation<Request, Response>> history = new ArrayList<>();
+        long[] idleAt = new long[processes];
+        boolean[] crashed = new boolean[processes];
+        long value = 0;
+        long linearizationPoint = 0;
+        for (int i = 0; i < count; i++) {
+            int process = random.nextInt(processes);
+            if (crashed[process]) {
+                continue;
+            }
+            linearizationPoint += 1 + random.nextInt(10);
+            if (idleAt[process] > linearizationPoint) {
+                linearizationPoint = idleAt[process] + 1;
+            }
+            long invoked = Math.max(idleAt[process], linearizationPoint - random.nextInt(30));
+            long returned = linearizationPoint + random.nextInt(30);
+            idleAt[process] = returned + 1;
+            Request request = randomRequest(random);
+            Response response = responseTo(value, request);
+            value = nextValue(value, request);
+            String name = "p" + process;
+            // One in eight operations gets no response, after which its process may stop.
+            if (random.nextInt(8) == 0) {
+                history.add(Operation.indeterminate(name, invoked, request));
+                crashed[process] = random.nextInt(3) == 0;
+            } else {
+                history.add(Operation.of(name, invoked, returned, request, response));
+            }
+        }
+        return history;
+    }
+
+    private static Request randomRequest(Random random) {
+        return switch (random.nextInt(3)) {
+            case 0 -> new Write(1 + random.nextInt(VALUES));
+            case 1 -> new CompareAndSet(random.nextInt(VALUES), 1 + random.nextInt(VALUES));
+            default -> new Read();
+        };
+    }
+
+    private static Response responseTo(long value, Request request) {
+        if (request instanceof CompareAndSet cas) {
+            return new WriteResult(cas.expected() == value);
+        }
+        return request instanceof Write ? new WriteResult(true) : new ReadResult(value);
+    }
+
+    private static long nextValue(long value, Request request) {
+        if (request instanceof Write write) {
+            return write.value();
+        }
+        return request instanceof CompareAndSet cas && cas.expected() == value ? cas.value() : value;
+    }
+
+    /** Returns a copy of the history with one response changed, or an unchanged copy if none can be changed. */
+    static List<Operation<Request, Response>> mutate(Random random, List<Operation<Request, Response>> history) {
+        List<Operation<Request, Response>> mutated = new ArrayList<>(history);
+        List<Integer> mutableIndexes = new ArrayList<>();
+        for (int i = 0; i < history.size(); i++) {
+            if (!history.get(i).isIndeterminate() && !(history.get(i).input() instanceof Write)) {
+                mutableIndexes.add(i);
+            }
+        }
+        if (mutableIndexes.isEmpty()) {
+            return mutated;
+        }
+        int index = mutableIndexes.get(random.nextInt(mutableIndexes.size()));
+        Operation<Request, Response> original = history.get(index);
+        Response newResponse = original.output() instanceof WriteResult result
+                ? new WriteResult(!result.succeeded())
+                : new ReadResult((original.output() instanceof ReadResult result
+                                ? result.value() + 1 + random.nextInt(VALUES)
+                                : 0)
+                        % (VALUES + 1));
+        mutated.set(
+                index,
+                Operation.of(
+                        original.process(), original.invoked(), original.returned(), original.input(), newResponse));
+        return mutated;
+    }
+}
