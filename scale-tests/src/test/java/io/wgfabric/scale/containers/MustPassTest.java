@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
-import io.wgfabric.simulation.lab.Story;
+import io.wgfabric.simulation.lab.LabScenarios;
 import io.wgfabric.simulation.machine.Trees;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -35,7 +35,7 @@ final class MustPassTest {
     static final int PEERS = Integer.getInteger("fabric.peers", 10);
 
     private final FabricCluster fabric = plan(PEERS).startEmpty();
-    private final Story story = new Story(fabric);
+    private final LabScenarios story = new LabScenarios(fabric);
 
     /** Returns the settings of all suites in containers; skips the suite where there can be none. */
     static FabricCluster.Builder plan(int peers) {
@@ -62,7 +62,7 @@ final class MustPassTest {
     @Order(1)
     @Test
     void tokenedJoins() {
-        story.tokenedJoins(MANAGERS, 2);
+        story.bootstrapAndJoin(MANAGERS, 2);
     }
 
     @Order(2)
@@ -81,6 +81,6 @@ final class MustPassTest {
     @Test
     void rotationAndRevoke() {
         fabric.addPeer();
-        story.rotationAndRevoke();
+        story.rotateKeysAndRevokeToken();
     }
 }

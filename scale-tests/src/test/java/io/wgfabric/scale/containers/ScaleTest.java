@@ -13,7 +13,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
-import io.wgfabric.simulation.lab.Story;
+import io.wgfabric.simulation.lab.LabScenarios;
 import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
@@ -149,7 +149,7 @@ final class ScaleTest {
     void theLeaderDiesWhileOthersJoin() {
         FabricNode one = fabric.peers().get(0);
         FabricNode other = fabric.peers().get(1);
-        try (Flow flow = Story.traffic(one, other)) {
+        try (Flow flow = LabScenarios.startTraffic(one, other)) {
             flow.awaitAnswers(1);
             Duration start = report.elapsed();
             fabric.createToken(Role.PEER, 1);
@@ -215,7 +215,7 @@ final class ScaleTest {
     void keysRotate() {
         FabricNode other = fabric.peers().get(REPEATS);
         for (FabricNode rotated : fabric.peers().subList(0, REPEATS)) {
-            try (Flow flow = Story.traffic(rotated, other)) {
+            try (Flow flow = LabScenarios.startTraffic(rotated, other)) {
                 flow.awaitAnswers(1);
                 long start = System.nanoTime();
                 report.event(NodeEvent.Kind.ROTATED, rotated.name());

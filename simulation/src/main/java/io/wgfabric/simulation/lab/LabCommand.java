@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code fabric lab}. */
+/** The {@code fabric lab} command, which runs a demo cluster on this host. */
 @Command(
         name = "lab",
         description =
@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
         footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
 public final class LabCommand implements Callable<Integer> {
 
-    /** The ways to make the machines of the lab. */
+    /** The values of {@code --engine}. */
     enum Engine {
         netns,
         docker
@@ -52,29 +52,29 @@ public final class LabCommand implements Callable<Integer> {
     private boolean keep;
 
     /**
-     * Returns whether the library for containers is there. An installed distribution lacks it, since the images are
-     * made from the sources.
+     * Returns whether Testcontainers is on the class path. Binary distributions omit it because the images are built
+     * from source.
      */
-    private static boolean hasContainers() {
+    private static boolean hasTestcontainers() {
         return LabCommand.class.getClassLoader().getResource("org/testcontainers/DockerClientFactory.class") != null;
     }
 
     @Override
     public Integer call() {
-        if (engine == Engine.docker && !hasContainers()) {
+        if (engine == Engine.docker && !hasTestcontainers()) {
             throw new ParameterException(
                     spec.commandLine(), "--engine docker needs images, which are made from the sources: run it there");
         }
-        LabPlan plan;
+        LabOptions options;
         try {
-            plan = new LabPlan(managers, peers, keep);
+            options = new LabOptions(managers, peers, keep);
 
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         boolean terminal = Boolean.getBoolean("fabric.terminal");
-        boolean colour = terminal && System.getenv("NO_COLOR") == null && !"dumb".equals(System.getenv("TERM"));
-        Console console = new Console(System.out, terminal, colour);
-        return new Lab(plan, engine == Engine.docker, console).run();
+        boolean color = terminal && System.getenv("NO_COLOR") == null && !"dumb".equals(System.getenv("TERM"));
+        LabConsole console = new LabConsole(System.out, terminal, color);
+        return new LabRunner(options, engine == Engine.docker, console).run();
     }
 }

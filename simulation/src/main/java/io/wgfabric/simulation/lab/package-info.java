@@ -1,4 +1,4 @@
-/** The story that {@code fabric lab} tells, its checks and how they are shown. */
+/** The {@code fabric lab} demo command, with its scenarios, checks and console output. */
 @NullMarked
 package io.wgfabric.simulation.lab;
 

@@ -1,4 +1,4 @@
-/** Tests of the story and of what it shows. */
+/** Tests for the checks and console output of {@code fabric lab}. */
 @NullMarked
 package io.wgfabric.simulation.lab;
 

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.javalin.cli.CommandProvider;
 
-/** Adds {@code lab} to the {@code fabric} command. */
-public final class LabCommands implements CommandProvider {
+/** Registers the {@code lab} subcommand with the {@code fabric} CLI. */
+public final class LabCommandProvider implements CommandProvider {
     @Override
     public Class<?> command() {
         return LabCommand.class;

@@ -1,0 +1,110 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.javalin.cli.TextTable;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Times;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Collects the results of the lab's checks and prints the summary. Thread-safe. */
+final class LabReport {
+
+    /**
+     * The result of one check.
+     *
+     * @param details the measured value or other details
+     */
+    record Check(String name, boolean passed, String details) {}
+
+    /** One row of the node table in the summary. */
+    record NodeRow(String name, boolean manager, List<Address> addresses, Optional<Duration> joinTime, String state) {
+        private String address(boolean v4) {
+            return addresses.stream()
+                    .filter(address -> address.isV4() == v4)
+                    .findFirst()
+                    .map(Address::toString)
+                    .orElse("-");
+        }
+    }
+
+    private final List<Check> checks = new ArrayList<>();
+
+    /**
+     * Records a check and returns its details. A failed check does not abort the lab, because later steps may explain
+     * it.
+     */
+    synchronized String check(String name, boolean passed, String details) {
+        checks.add(new Check(name, passed, details));
+        return details;
+    }
+
+    /**
+     * Runs a step and prints its duration and the text that it returns.
+     *
+     * @throws LabException if the step throws it, in which case the lab cannot continue
+     */
+    void runStep(LabConsole console, String title, Supplier<String> action) {
+        long failuresBefore = failureCount();
+        long start = System.nanoTime();
+        console.beginStep(title);
+        try {
+            String detail = action.get();
+            console.endStep(
+                    failureCount() == failuresBefore ? LabConsole.StepStatus.OK : LabConsole.StepStatus.FAILED,
+                    Times.since(start),
+                    detail);
+        } catch (LabException e) {
+            console.endStep(LabConsole.StepStatus.FAILED, Times.since(start), check(title, false, e.line()));
+            throw e;
+        }
+    }
+
+    synchronized List<Check> checks() {
+        return List.copyOf(checks);
+    }
+
+    synchronized long failureCount() {
+        return checks.stream().filter(check -> !check.passed()).count();
+    }
+
+    /** Formats the checks as a table. */
+    List<String> formatChecks() {
+        TextTable table = new TextTable("CHECK", "RESULT", "MEASURED");
+        checks().forEach(check -> table.row(check.name(), check.passed() ? "ok" : "FAILED", check.details()));
+        return table.toString().lines().toList();
+    }
+
+    /** Formats the nodes as a table. */
+    static List<String> formatNodes(List<NodeRow> nodes) {
+        TextTable table = new TextTable("NODE", "ROLE", "IPV4", "IPV6", "JOINED IN", "STATE");
+        for (NodeRow node : nodes) {
+            table.row(
+                    node.name(),
+                    node.manager() ? "manager" : "peer",
+                    node.address(true),
+                    node.address(false),
+                    node.joinTime().map(Times::text).orElse("-"),
+                    node.state());
+        }
+        return table.toString().lines().toList();
+    }
+
+    /** Prints the node table, the check table and the overall result with the elapsed time. */
+    void print(LabConsole console, List<NodeRow> nodes, Duration elapsed) {
+        for (List<String> table : List.of(formatNodes(nodes), formatChecks())) {
+            console.println("");
+            console.println(console.bold(table.get(0)));
+            table.stream().skip(1).forEach(console::println);
+        }
+        console.println("");
+        long failures = failureCount();
+        String summary = failures == 0
+                ? "All " + checks().size() + " checks passed in "
+                : failures + " of " + checks().size() + " checks FAILED in ";
+        console.println(console.colorResult(failures == 0, summary + Times.text(elapsed)));
+    }
+}

@@ -1,0 +1,158 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Trees;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Runs {@code fabric lab}: starts a temporary cluster, runs the {@link LabScenarios} and prints a report. The cluster
+ * is removed however the run ends.
+ */
+final class LabRunner {
+    private static final int LOG_TAIL_LINES = 15;
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+
+    private final LabOptions options;
+    private final boolean useDocker;
+    private final LabConsole console;
+    private final LabReport report = new LabReport();
+    private final List<LabReport.NodeRow> rows = new ArrayList<>();
+    private volatile boolean running;
+
+    LabRunner(LabOptions options, boolean useDocker, LabConsole console) {
+        this.options = options;
+        this.useDocker = useDocker;
+        this.console = console;
+    }
+
+    /**
+     * Runs the lab from setup to cleanup.
+     *
+     * @return the exit status, which is 0 only if every check passed
+     * @throws LabException if this host cannot run the lab
+     */
+    int run() {
+        long start = System.nanoTime();
+        console.println(console.bold("fabric lab") + "  " + options.managers() + " managers and " + options.peers()
+                + " peers, each in a " + (useDocker ? "container" : "network namespace") + " of its own");
+        if (useDocker && FabricCluster.unavailableReason().isPresent()) {
+            report.runStep(console, "preparation", this::buildImages);
+        }
+        FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
+                .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
+                .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
+                .withLogDirectory(Trees.TEMPORARY)
+                .withProgressListener(this::showProgress)
+                .startEmpty();
+        running = true;
+        Thread shutdownHook = new Thread(() -> cleanUpOnShutdown(fabric), "lab-interrupted");
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        runScenarios(fabric);
+        if (options.keep()) {
+            report.print(console, rows, Times.since(start));
+            keepRunning(fabric);
+        }
+        report.runStep(console, "clean-up", () -> {
+            fabric.close();
+            return report.check(
+                    "nothing is left behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
+        });
+        running = false;
+        report.print(console, rows, Times.since(start));
+        if (report.failureCount() > 0) {
+            console.println("The logs of all nodes stay in " + fabric.logDirectory());
+            return 1;
+        }
+        Trees.delete(fabric.logDirectory());
+        return 0;
+    }
+
+    private void showProgress(String line) {
+        if (running) {
+            console.setActivity(line);
+        } else {
+            console.println("  note   " + line);
+        }
+    }
+
+    /** Builds the Docker images. The build script fails immediately if Docker is unavailable. */
+    private String buildImages() {
+        console.setActivity("making the images, which is done once and takes minutes");
+        Path buildScript = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
+                .resolveSibling("deploy/images/build");
+        Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
+        if (!result.ok()) {
+            throw new LabException(buildScript + " failed: " + result.reason());
+        }
+        return "the images were made";
+    }
+
+    /** Runs the scenarios. A step that throws counts as a failed check and aborts the remaining steps. */
+    private void runScenarios(FabricCluster fabric) {
+        LabScenarios scenarios = new LabScenarios(fabric, console, report);
+        try {
+            scenarios.bootstrapAndJoin(options.managers(), options.peers());
+            scenarios.failover();
+            scenarios.rotateKeysAndRevokeToken();
+            if (!useDocker) {
+                report.runStep(
+                        console, "8 search for private keys", () -> new KeyLeakCheck(report).check(fabric.nodes()));
+            }
+            rows.addAll(scenarios.nodeRows());
+        } catch (LabException e) {
+            if (report.failureCount() == 0) {
+                report.check("the story comes to its end", false, e.line());
+            }
+            if (e instanceof NodeStartupException failure) {
+                failure.node()
+                        .tailOutput(LOG_TAIL_LINES)
+                        .forEach(line -> console.println("         " + failure.node() + " | " + line));
+            }
+        }
+    }
+
+    /** Keeps the lab running for the user to explore until this process is terminated. */
+    private void keepRunning(FabricCluster fabric) {
+        console.println("\nThe lab stays until you press Ctrl-C (process "
+                + ProcessHandle.current().pid() + "). Look around:");
+        FabricNode manager = fabric.manager();
+        if (useDocker) {
+            console.println("  docker exec -u fabric " + fabric.id() + "-" + manager + " fabric status");
+            console.println("  docker exec " + fabric.id() + "-p1 wg show");
+        } else {
+            String nsenter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
+            console.println(nsenter + System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric") + " status --data "
+                    + manager.host().data());
+            console.println(nsenter + "wg show");
+        }
+        new Semaphore(0).acquireUninterruptibly();
+    }
+
+    /** Removes the lab after Ctrl-C, SIGTERM or a terminal hangup. */
+    private void cleanUpOnShutdown(FabricCluster fabric) {
+        if (running) {
+            console.mute();
+            console.printUnmuted("fabric lab: interrupted, removing the lab");
+            fabric.close();
+            Trees.delete(fabric.logDirectory());
+            console.printUnmuted("fabric lab: " + cleanupSummary(fabric));
+        }
+    }
+
+    private static String cleanupSummary(FabricCluster fabric) {
+        return fabric.leakedResources().isEmpty()
+                ? "nothing is left of " + fabric.id()
+                : "left are " + fabric.leakedResources();
+    }
+}

@@ -1,0 +1,348 @@
+package io.wgfabric.simulation.lab;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.MeshReachability;
+import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Machine;
+import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.netns.LabHost;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The four acceptance scenarios of the lab: join, leader failover, scale-out, and key rotation with token revocation.
+ * They run in sequence on one cluster, with any engine that supports tunnels. A failed check is recorded and the run
+ * continues; a step that cannot complete throws {@link LabException}.
+ */
+public final class LabScenarios {
+    /** The time after a handshake at which a WireGuard session expires. */
+    private static final long MAX_HANDSHAKE_AGE_SECONDS = 180;
+
+    /** The CPU weight of a node whose packet loss is measured. It equals a manager's weight. */
+    private static final int CPU_WEIGHT = 16;
+
+    /** The minimum number of managers that retains a quorum when one fails. */
+    private static final int MIN_FAULT_TOLERANT_MANAGERS = 3;
+
+    private final FabricCluster fabric;
+    private final LabConsole console;
+    private final LabReport report;
+    private final Map<FabricNode, Duration> joinTimes = new HashMap<>();
+    private final Map<Role, JoinToken> tokens = new EnumMap<>(Role.class);
+    private @Nullable FabricNode killedLeader;
+
+    /** Creates scenarios that run on an empty cluster and print to standard output. */
+    public LabScenarios(FabricCluster fabric) {
+        this(fabric, new LabConsole(System.out, false, false), new LabReport());
+    }
+
+    LabScenarios(FabricCluster fabric, LabConsole console, LabReport report) {
+        this.fabric = fabric;
+        this.console = console;
+        this.report = report;
+    }
+
+    /** Returns one line for each check that has failed so far. */
+    public List<String> failures() {
+        return report.checks().stream()
+                .filter(check -> !check.passed())
+                .map(check -> check.name() + ": " + check.details())
+                .toList();
+    }
+
+    private void step(String title, Supplier<String> action) {
+        report.runStep(console, title, action);
+    }
+
+    private JoinToken token(Role role) {
+        return Objects.requireNonNull(tokens.get(role), "the first scenario comes first");
+    }
+
+    /** Bootstraps the cluster, then joins the other managers and at least two peers with tokens. */
+    public void bootstrapAndJoin(int managers, int peers) {
+        step(
+                "1 bootstrap the first manager",
+                () -> addManager(null) + " serves at " + fabric.manager().address());
+        step("2 create join tokens", () -> {
+            tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
+            tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
+            return "one for managers, one for " + peers + " peers";
+        });
+        if (managers > 1) {
+            step(
+                    "3 managers join, one after another",
+                    () -> Stream.generate(() -> addManager(token(Role.MGMT)))
+                            .limit(managers - 1)
+                            .map(node -> node + " " + Times.text(joinTimes.getOrDefault(node, Duration.ZERO)))
+                            .collect(Collectors.joining(", ")));
+        }
+        step("4 peers join", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
+        step("  tokens admit nobody else", () -> {
+            expectJoinRejected("a used-up token", token(Role.PEER), "has no uses left");
+            expectJoinRejected("a manager's token as a peer", token(Role.MGMT), "role");
+            JsonNode tokenList = fabric.runCliJson("token", "list");
+            List<Integer> useCounts =
+                    List.of(useCount(tokenList, token(Role.MGMT)), useCount(tokenList, token(Role.PEER)));
+            return report.check(
+                    "each join takes one use",
+                    useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager()),
+                    "uses " + useCounts);
+        });
+        checkFullMesh("all pairs");
+        step("  wg show", this::checkHandshakes);
+    }
+
+    private FabricNode addManager(@Nullable JoinToken token) {
+        long start = System.nanoTime();
+        FabricNode manager = fabric.addManager(token);
+        joinTimes.put(manager, Times.since(start));
+        return manager;
+    }
+
+    private String recordJoinTimes(List<FabricNode> peers) {
+        peers.forEach(peer -> joinTimes.put(peer, peer.joinTimings().firstPing()));
+        List<Duration> times = peers.stream().map(joinTimes::get).toList();
+        return "start to first ping: median " + Times.text(Times.median(times)) + ", worst "
+                + Times.text(Times.worst(times));
+    }
+
+    /** Kills the leader while traffic is flowing, joins another peer, and restarts the killed manager. */
+    public void failover() {
+        FabricNode leader = fabric.leader();
+        boolean keepsQuorum = fabric.managers().size() >= MIN_FAULT_TOLERANT_MANAGERS;
+        PingCount pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
+                .during(() -> {
+                    step("5 kill -9 of the leader, under traffic", () -> {
+                        leader.kill();
+                        killedLeader = leader;
+                        return leader + " was the leader";
+                    });
+                    if (keepsQuorum) {
+                        joinAfterFailover();
+                        checkFullMesh("all pairs after the kill");
+                    }
+                });
+        step(
+                "  traffic since before the kill",
+                () -> report.check(
+                        "tunnels across the kill of the leader", pingStats.lost() == 0, pingStats.toString()));
+        step(
+                "  the killed manager comes back",
+                () -> leader + " serves again after " + Times.text(Times.of(leader::restart)));
+        if (!keepsQuorum) {
+            joinAfterFailover();
+        }
+        step(
+                "  it catches up",
+                () -> report.check("all managers hold the same state", true, fabric.awaitConsistentState()));
+        checkFullMesh("all pairs after the return");
+    }
+
+    private void joinAfterFailover() {
+        step("  a new token", () -> {
+            Duration elapsed = Times.of(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
+            return report.check(
+                    "a manager decides after the kill", true, Times.text(elapsed) + " at " + fabric.manager());
+        });
+        step(
+                "  another peer joins",
+                () -> report.check(
+                        "a peer joins after the kill", true, recordJoinTimes(fabric.addPeers(1, token(Role.PEER)))));
+    }
+
+    /** Adds peers until the cluster has the given number. */
+    public void scaleOut(int peers) {
+        step("  more peers join", () -> {
+            String times =
+                    recordJoinTimes(fabric.addPeers(peers - fabric.peers().size()));
+            return report.check(
+                    "all nodes run",
+                    fabric.runningNodes().size() == fabric.managers().size() + peers,
+                    times);
+        });
+        checkFullMesh("all pairs of " + peers + " peers");
+    }
+
+    /**
+     * Rotates a peer's keys while traffic is flowing, then revokes the token created during failover, which has one use
+     * left.
+     */
+    public void rotateKeysAndRevokeToken() {
+        FabricNode peer = fabric.peers().get(0);
+        step("6 key rotation of " + peer + ", under traffic", () -> {
+            Set<String> oldKeys = fabric.publicKeys(peer);
+            PingCount pingStats = startTraffic(peer, fabric.peers().get(1)).during(() -> fabric.rotateKeys(peer));
+            String interfaceKeys =
+                    peer.runChecked("wg", "show", "all", "public-key").out();
+            boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
+                    && oldKeys.stream().noneMatch(interfaceKeys::contains);
+            report.check(peer + " has new keys", rotated, "both planes, as its interfaces show them");
+            return report.check(
+                    "key rotation of " + peer + " under traffic", pingStats.lost() == 0, pingStats + " both ways");
+        });
+        JoinToken token = token(Role.PEER);
+        step("7 operations at a follower", () -> checkFollowerOperations(token));
+        step("  join with a revoked token", () -> {
+            String output = expectJoinRejected("the revoked token", token, "was revoked");
+            report.check(
+                    "the refused join changes nothing",
+                    useCount(fabric.runCliJson("token", "list"), token) == 1 && listsAllNodes(fabric.manager()),
+                    "uses and members");
+            return output;
+        });
+        checkFullMesh("all pairs in the end");
+    }
+
+    /** Checks that a follower serves reads and writes, and revokes the token through it. */
+    private String checkFollowerOperations(JoinToken token) {
+        FabricNode leader = fabric.leader();
+        FabricNode follower = fabric.managers().stream()
+                .filter(node -> node != leader)
+                .findFirst()
+                .orElse(leader);
+        boolean servedLocally =
+                follower.runCliJson("status").at("/manager/name").asString("").equals(follower.name());
+        JoinToken created = JoinToken.of(follower.runCliJson("token", "create", "--role", "peer"));
+        JsonNode revoked = follower.runCliJson("token", "revoke", token.id());
+        JsonNode tokenList = follower.runCliJson("token", "list");
+        List<String> states = Stream.of(findToken(tokenList, created), revoked, findToken(tokenList, token))
+                .map(row -> row.path("state").asString(""))
+                .toList();
+        return report.check(
+                "status, token create, list, revoke and node list at a follower",
+                servedLocally && states.equals(List.of("valid", "revoked", "revoked")) && listsAllNodes(follower),
+                follower + (follower == leader ? " leads, it is alone" : " follows"));
+    }
+
+    /** Checks that a join fails with one line of output and exit status 1, and leaves nothing on the machine. */
+    private String expectJoinRejected(String description, JoinToken token, String reason) {
+        String name = "a join with " + description + " is refused";
+        try {
+            return report.check(name, false, fabric.addPeer(token, List.of()) + " was admitted");
+        } catch (NodeStartupException e) {
+            Machine machine = e.node().machine();
+            String output = String.join(" / ", e.node().tailOutput(2));
+            if (machine instanceof LabHost host) {
+                report.check(
+                        "the refused machine keeps nothing",
+                        host.interfaces().size() == 2 && !Files.exists(host.data()),
+                        "interfaces and folder of " + host);
+            }
+            return report.check(
+                    name,
+                    machine.awaitEnd() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason),
+                    output);
+        }
+    }
+
+    private static JsonNode findToken(JsonNode tokenList, JoinToken token) {
+        return tokenList
+                .valueStream()
+                .filter(row -> row.path("id").asString("").equals(token.id()))
+                .findFirst()
+                .orElseThrow(() -> new LabException("the list of tokens lacks " + token.id()));
+    }
+
+    private static int useCount(JsonNode tokenList, JoinToken token) {
+        return findToken(tokenList, token).path("used").asInt(-1);
+    }
+
+    /** Returns whether the manager lists exactly the nodes of this cluster. */
+    private boolean listsAllNodes(FabricNode manager) {
+        return nodeStatuses(manager)
+                .keySet()
+                .equals(fabric.nodes().stream().map(FabricNode::name).collect(Collectors.toSet()));
+    }
+
+    private static Map<String, String> nodeStatuses(FabricNode manager) {
+        return manager.runCliJson("node", "list")
+                .valueStream()
+                .collect(Collectors.toMap(
+                        row -> row.path("name").asString(),
+                        row -> row.path("status").asString()));
+    }
+
+    /**
+     * Starts pings in both directions. Raises the CPU weight of both nodes so that delays reflect the overlay rather
+     * than an overloaded host.
+     */
+    public static Flow startTraffic(FabricNode first, FabricNode second) {
+        first.setCpuWeight(CPU_WEIGHT);
+        second.setCpuWeight(CPU_WEIGHT);
+        return first.startPing(second.v4()).and(second.startPing(first.v4()));
+    }
+
+    private void checkFullMesh(String checkName) {
+        step("  every node pings every other", () -> {
+            MeshReachability mesh = fabric.awaitMesh();
+            report.check(
+                    "unique IPv4 and IPv6 addresses",
+                    mesh.hasUniqueAddresses(),
+                    "on the interfaces of " + mesh.nodes().size() + " nodes");
+            return report.check(checkName, mesh.isComplete(), mesh.toString());
+        });
+    }
+
+    /** Checks that {@code wg show} on each node reports a recent handshake with every other node. */
+    private String checkHandshakes() {
+        Collection<List<Long>> ages = fabric.mapNodes(node -> handshakeAges(
+                        node.runChecked("wg", "show", "all", "latest-handshakes")
+                                .out(),
+                        Instant.now()))
+                .values();
+        long minRecent = ages.stream()
+                .mapToLong(nodeAges -> nodeAges.stream()
+                        .filter(age -> age <= MAX_HANDSHAKE_AGE_SECONDS)
+                        .count())
+                .min()
+                .orElse(0);
+        return report.check(
+                "wg show: recent handshakes", minRecent >= ages.size() - 1, minRecent + " peers on each node");
+    }
+
+    /** Returns the age in seconds of each completed handshake. A peer on two interfaces is counted twice. */
+    static List<Long> handshakeAges(String latestHandshakes, Instant now) {
+        return latestHandshakes
+                .lines()
+                .map(line -> line.split("\t", -1))
+                .filter(fields -> fields.length == 3 && !fields[2].equals("0"))
+                .map(fields -> Math.max(0, now.getEpochSecond() - Long.parseLong(fields[2])))
+                .toList();
+    }
+
+    /** Returns the rows of the node table, with each node's status as reported by the cluster. */
+    List<LabReport.NodeRow> nodeRows() {
+        Map<String, String> states = nodeStatuses(fabric.manager());
+        FabricNode leader = fabric.leader();
+        return fabric.runningNodes().stream()
+                .map(node -> new LabReport.NodeRow(
+                        node.name(),
+                        node.isManager(),
+                        node.overlayAddresses(),
+                        Optional.ofNullable(joinTimes.get(node)),
+                        states.get(node.name())
+                                + (node == killedLeader ? ", was killed" : "")
+                                + (node == leader ? ", leader" : "")))
+                .toList();
+    }
+}

@@ -1,0 +1,84 @@
+package io.wgfabric.simulation.lab;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.simulation.machine.LabException;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+final class LabConsoleTest {
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    private LabConsole console(boolean interactive, boolean color) {
+        return new LabConsole(new PrintStream(bytes, true, StandardCharsets.UTF_8), interactive, color);
+    }
+
+    private String output() {
+        return bytes.toString(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void printsOnePlainLinePerStepWithoutTerminal() {
+        LabConsole console = console(false, false);
+        console.beginStep("1 bootstrap");
+        console.setActivity("m1 starts");
+        console.endStep(LabConsole.StepStatus.OK, Duration.ofMillis(1500), "m1 serves");
+        assertEquals(
+                "  ok     1 bootstrap                               1.50 s  m1 serves" + System.lineSeparator(),
+                output());
+    }
+
+    @Test
+    void showsRunningStepOnTerminal() {
+        LabConsole console = console(true, true);
+        console.beginStep("1 bootstrap");
+        assertTrue(output().startsWith("\r\u001b[K"), output());
+        assertTrue(output().contains("1 bootstrap"), output());
+        console.endStep(LabConsole.StepStatus.FAILED, Duration.ZERO, "");
+        assertTrue(output().contains("\u001b[1;31mFAILED\u001b[0m"), output());
+    }
+
+    @Test
+    void mutedConsolePrintsOnlyUnmutedLines() {
+        LabConsole console = console(false, false);
+        console.mute();
+        console.beginStep("1 bootstrap");
+        console.endStep(LabConsole.StepStatus.FAILED, Duration.ZERO, "killed");
+        console.println("a stack of excuses");
+        console.printUnmuted("removed");
+        assertEquals("removed" + System.lineSeparator(), output());
+    }
+
+    @Test
+    void failedCheckMarksStepAndRunContinues() {
+        LabReport report = new LabReport();
+        LabConsole console = console(false, false);
+        report.runStep(console, "1 rotation", () -> {
+            report.check("nothing lost", false, "3 lost");
+            return "3 lost";
+        });
+        report.runStep(console, "2 next", () -> "fine");
+        assertTrue(output().contains("FAILED 1 rotation"), output());
+        assertTrue(output().contains("ok     2 next"), output());
+    }
+
+    @Test
+    void exceptionInStepIsReportedAndRethrown() {
+        LabReport report = new LabReport();
+        LabConsole console = console(false, false);
+        assertThrows(
+                LabException.class,
+                () -> report.runStep(console, "1 bootstrap", () -> {
+                    throw new LabException("m1 did not serve");
+                }));
+        assertEquals(1, report.failureCount());
+        assertTrue(output().contains("m1 did not serve"), output());
+        assertFalse(output().contains("\u001b"), output());
+    }
+}
