@@ -8,10 +8,10 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.Parallel;
-import io.wgfabric.simulation.machine.PingCount;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -40,18 +40,20 @@ class EdgeBoxesTest {
             for (FabricNode member : shop.managers()) {
                 member.kill();
                 FabricNode other = shop.manager();
-                tell("a decision without " + member, Times.of(() -> Shops.sell(other, "acme", "without-" + member, 1)));
+                tell(
+                        "a decision without " + member,
+                        Durations.measure(() -> Shops.sell(other, "acme", "without-" + member, 1)));
                 assertReach(globex);
                 FabricNode late = shop.addPeer(
                         new JoinToken("late", Shops.sell(other, "globex", "late-" + member, 1)), List.of());
                 tell(
                         "a box that joins then reaches another after",
-                        late.machine().awaitAnswer(globex.get(0).v4()));
+                        late.machine().awaitPing(globex.get(0).v4()));
                 member.restart();
             }
             shop.managers().forEach(FabricNode::kill);
             assertApart(acme, globex);
-            tell("a restart of all", Times.of(() -> shop.restart(shop.managers())));
+            tell("a restart of all", Durations.measure(() -> shop.restart(shop.managers())));
             awaitAllHubs(acme);
             rotate(acme.get(1), acme.get(0), "after it");
             assertApart(globex, acme);
@@ -73,7 +75,7 @@ class EdgeBoxesTest {
     private static void assertApart(List<FabricNode> own, List<FabricNode> others) {
         List<Address> outside = others.stream().map(FabricNode::v4).toList();
         assertReach(own);
-        Parallel.map(own, box -> {
+        ParallelTasks.map(own, box -> {
             assertEquals(Set.copyOf(outside), box.machine().unreachable(outside));
             String status = box.runCli("peer", "status", "-o", "json").toString();
             others.forEach(other -> assertFalse(status.contains("\"" + other.name() + "\""), status));
@@ -83,7 +85,7 @@ class EdgeBoxesTest {
 
     private static void assertReach(List<FabricNode> own) {
         List<Address> inside = own.stream().map(FabricNode::v4).toList();
-        Parallel.map(
+        ParallelTasks.map(
                 own,
                 box -> Await.until(
                         box + " reaches its own",
@@ -102,7 +104,7 @@ class EdgeBoxesTest {
 
     private static void rotate(FabricNode box, FabricNode other, String when) {
         String before = keyOf(box);
-        PingCount count = new Flow(other.machine(), box.v4(), Flow.INTERVAL).during(() -> {
+        PingStats count = new PingStream(other.machine(), box.v4(), PingStream.DEFAULT_INTERVAL).measureDuring(() -> {
             box.runCli("peer", "rotate");
             Await.until(box + " has another key", () -> !keyOf(box).equals(before));
         });
@@ -111,6 +113,6 @@ class EdgeBoxesTest {
     }
 
     private static String keyOf(FabricNode box) {
-        return box.machine().require("wg", "show", "wgf0", "public-key").out();
+        return box.machine().runChecked("wg", "show", "wgf0", "public-key").out();
     }
 }

@@ -64,7 +64,7 @@ class GuideTest {
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
         Shell.Result result = Shell.run(
-                PROGRAM_TIMEOUT, Map.of(), Shell.words(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
+                PROGRAM_TIMEOUT, Map.of(), Shell.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
         assertTrue(result.ok(), result.err());
         return result.out();
     }

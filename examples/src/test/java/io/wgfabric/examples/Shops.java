@@ -26,7 +26,7 @@ final class Shops {
     static FabricCluster start(FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> more) {
         return plan.withEmbeddedApp(
                         "The shop is open.",
-                        (self, all) -> Shell.words(
+                        (self, all) -> Shell.args(
                                 "env",
                                 "SHOP_MEMBERS="
                                         + all.stream().map(Address::toString).collect(Collectors.joining(",")),
@@ -34,7 +34,7 @@ final class Shops {
                                 "SHOP_KEY=" + KEY,
                                 more.apply(self.address()),
                                 JvmCommands.forMainClass(
-                                        Shell.words(JvmCommands.FAST_STARTUP, WITHOUT_DNS), application)))
+                                        Shell.args(JvmCommands.FAST_STARTUP, WITHOUT_DNS), application)))
                 .start();
     }
 

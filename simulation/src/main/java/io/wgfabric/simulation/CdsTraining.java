@@ -10,7 +10,7 @@ import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.server.ServerSettings;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -53,7 +53,7 @@ public final class CdsTraining {
         try {
             train(directory, args.length == 0 ? null : args[0]);
         } finally {
-            Trees.delete(directory);
+            TestFiles.deleteRecursively(directory);
         }
         // Some classes are loaded only when tunnels exist, and this process must not create any.
         loadClasses(MODULES, List.of(""));

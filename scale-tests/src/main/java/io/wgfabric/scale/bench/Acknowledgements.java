@@ -28,7 +28,7 @@ final class Acknowledgements implements AutoCloseable {
     }
 
     static Acknowledgements start(Path log, List<String> arguments) throws IOException {
-        return new Acknowledgements(Shell.converse(
+        return new Acknowledgements(Shell.startPiped(
                 Map.of(), log, JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), AskClient.class, arguments)));
     }
 

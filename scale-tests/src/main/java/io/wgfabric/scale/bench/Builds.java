@@ -7,9 +7,9 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -121,8 +121,8 @@ public final class Builds {
             long began = System.nanoTime();
             launchers.keySet().forEach(build -> crowds.put(build, start(build, CROWD)));
             long age = Run.number("age", 300);
-            Await.pass(Duration.ofSeconds(
-                    Math.max(Math.min(45, age), age - Times.since(began).toSeconds())));
+            Await.sleep(Duration.ofSeconds(
+                    Math.max(Math.min(45, age), age - Durations.since(began).toSeconds())));
             for (int round = 0; round < RESTS; round++) {
                 run.load();
                 rest(resting, crowds, etcd);
@@ -145,15 +145,14 @@ public final class Builds {
         double before = millis(manager);
         note("status on a manager, ms of a processor", build, cost(manager, fabric, "status"));
         note("and of that manager's", build, (millis(manager) - before) / COMMANDS);
-        Path file = manager.local().data().resolve("operator.json");
+        Path file = manager.local().dataDirectory().resolve("operator.json");
         note("status with an operator's file", build, cost(manager, fabric, "status", "--context", file));
         note("--version", build, cost(manager, fabric, "--version"));
         note("--help", build, cost(manager, fabric, "--help"));
     }
 
     private static double cost(FabricNode at, Object... command) {
-        List<String> timed =
-                Shell.words("env", "FABRIC_BUILD=never", "bash", "-c", TIMED, "bash", Shell.words(command));
+        List<String> timed = Shell.args("env", "FABRIC_BUILD=never", "bash", "-c", TIMED, "bash", Shell.args(command));
         String seconds = at.runChecked(timed.toArray(String[]::new)).out().strip();
         return Stream.of(seconds.split(" ", -1))
                         .mapToDouble(Double::parseDouble)
@@ -166,16 +165,17 @@ public final class Builds {
         Address target = fabric.manager().v4();
         JoinToken token = fabric.peerToken();
         FabricNode peer = fabric.createNode(Role.PEER);
-        Duration join = Times.of(() -> peer.launch(token)).plus(peer.machine().awaitAnswer(target));
+        Duration join =
+                Durations.measure(() -> peer.launch(token)).plus(peer.machine().awaitPing(target));
         note("peer join to the first answered ping, ms", build, join.toNanos() / 1e6);
         peer.host().powerOff();
-        Duration again = Times.of(peer::relaunch).plus(peer.machine().awaitAnswer(target));
+        Duration again = Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
         note("peer run, interface gone, ms", build, again.toNanos() / 1e6);
         return peer;
     }
 
     private void tunnels(String build, FabricCluster fabric, FabricNode one, FabricNode other) {
-        one.machine().awaitAnswer(other.v4());
+        one.machine().awaitPing(other.v4());
         Process server =
                 other.host().spawn(Map.of(), fabric.logDirectory().resolve("iperf3.log"), List.of("iperf3", "-s"));
         try {
@@ -186,14 +186,14 @@ public final class Builds {
                     .forEach(process -> note("wireguard-go after it, MiB", build, process.residentKib() / 1024.0));
             fabric.runCliJson("mesh", "set", "--topology", "hub");
             Await.until("both are spokes", () -> !one.isDirect(other) && !other.isDirect(one));
-            one.machine().awaitAnswer(other.v4());
+            one.machine().awaitPing(other.v4());
             note("TCP, through a hub, Mbit/s", build, Throughput.flow(one.host(), other.v4(), 2) / 1e6);
         } finally {
             server.destroyForcibly();
         }
         for (FabricNode peer : List.of(one, other)) {
             peer.runCli("peer", "leave");
-            peer.machine().awaitEnd();
+            peer.machine().awaitExit();
         }
         fabric.runCliJson("mesh", "set", "--topology", "mesh");
     }
@@ -206,11 +206,11 @@ public final class Builds {
         long began = System.nanoTime();
         peers.forEach(peer -> peer.launch(token));
         Address target = fabric.manager().v4();
-        peers.forEach(peer -> peer.machine().awaitAnswer(target));
+        peers.forEach(peer -> peer.machine().awaitPing(target));
         note(
                 CROWD + " agents at once until all are in, s",
                 build,
-                Times.since(began).toNanos() / 1e9);
+                Durations.since(began).toNanos() / 1e9);
         note("managers' processor for each of them, ms", build, (sum(fabric.managers()) - before) / CROWD);
     }
 
@@ -232,8 +232,8 @@ public final class Builds {
         resting.forEach((build, fabric) ->
                 groups.add(new Group("a manager at rest among " + RESTING + ", %", build, fabric.managers())));
         groups.add(new Group("an etcd member at rest, %", THIS, members));
-        Await.pass(Duration.ofSeconds(15));
-        double millis = Times.since(began).toNanos() / 1e6;
+        Await.sleep(Duration.ofSeconds(15));
+        double millis = Durations.since(began).toNanos() / 1e6;
         for (Group group : groups) {
             note(
                     group.work(),
@@ -248,7 +248,8 @@ public final class Builds {
 
     /** Returns the processor time of a node's program and of those that it has run, from fields 14 to 17 of proc(5). */
     private static double millis(FabricNode node) {
-        String stat = Trees.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
+        String stat =
+                TestFiles.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return IntStream.range(11, 15)
                         .mapToLong(field -> Long.parseLong(fields[field]))

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class Containers {
                 .withEngine(FabricCluster.Engine.DOCKER)
                 .withImageTag(tag)
                 .start()) {
-            double seconds = Times.since(began).toNanos() / 1e9;
+            double seconds = Durations.since(began).toNanos() / 1e9;
             run.load();
             List<Double> resident = fabric.peers().stream()
                     .limit(5)

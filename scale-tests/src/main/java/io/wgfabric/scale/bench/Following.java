@@ -86,7 +86,7 @@ public final class Following {
         if (!Boolean.getBoolean("bench.alone")) {
             System.exit(alone());
         }
-        Shell.require("ip", "link", "set", "lo", "up");
+        Shell.runChecked("ip", "link", "set", "lo", "up");
         try (Run run = Run.begin("following")) {
             List<String> jvm =
                     List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
@@ -101,7 +101,7 @@ public final class Following {
 
     /** Runs this program in a network namespace that goes away with it, and returns its exit status. */
     private static int alone() throws IOException, InterruptedException {
-        if (!Shell.has("unshare") || !Shell.has(WIREGUARD)) {
+        if (!Shell.isInstalled("unshare") || !Shell.isInstalled(WIREGUARD)) {
             throw new LabException("needs 'unshare' and '" + WIREGUARD + "'");
         }
         List<String> options = new ArrayList<>(List.of("-Dbench.alone=true"));

@@ -243,7 +243,7 @@ public final class Footprint {
         List<String> command = JvmCommands.forMainClass(
                 options, Footprint.class, List.of(folder.toString(), Integer.toString(members)));
         long began = System.nanoTime();
-        Process child = Shell.converse(Map.of(), run.folder().resolve("start.log"), command);
+        Process child = Shell.startPiped(Map.of(), run.folder().resolve("start.log"), command);
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             String line = lines.readLine();

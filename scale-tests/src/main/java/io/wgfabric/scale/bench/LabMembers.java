@@ -23,11 +23,11 @@ final class LabMembers {
         count = members.fronts().size();
         LabHost host = members.cluster.network().add("client", "10.77.9.9");
         Links.giveUpSoon(host);
-        log = new ProbeLog(host.log(), count);
+        log = new ProbeLog(host.logFile(), count);
         List<String> fronts = members.fronts().stream()
                 .map(front -> (members.isEtcd() ? "http://" : "") + front)
                 .toList();
-        host.spawn(Map.of(), host.log(), JvmCommands.forMainClass(List.of("-Xmx512m"), Writer.class, fronts));
+        host.spawn(Map.of(), host.logFile(), JvmCommands.forMainClass(List.of("-Xmx512m"), Writer.class, fronts));
         awaitCalm();
     }
 

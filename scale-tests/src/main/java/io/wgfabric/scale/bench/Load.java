@@ -26,7 +26,7 @@ final class Load implements AutoCloseable {
 
     /** @param client see {@link LoadClient#main} */
     static Load start(Path log, List<String> client) throws IOException {
-        return new Load(Shell.converse(
+        return new Load(Shell.startPiped(
                 Map.of(), log, JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadClient.class, client)));
     }
 

@@ -5,9 +5,9 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Packages;
+import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -39,7 +39,7 @@ final class Members implements AutoCloseable {
 
     private Members(Run run, FabricCluster.Builder plan, boolean etcd, Program program) throws IOException {
         this.etcd = etcd;
-        Authority authority = new Authority(Trees.temporary(run.folder(), "keys"));
+        Authority authority = new Authority(TestFiles.createTempDirectory(run.folder(), "keys"));
         cluster = plan.withEmbeddedApp("", (self, all) -> {
                     int number = all.indexOf(self.address());
                     try {
@@ -47,7 +47,7 @@ final class Members implements AutoCloseable {
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
-                    return program.command(number, self.data(), all, authority);
+                    return program.command(number, self.dataDirectory(), all, authority);
                 })
                 .start();
     }
@@ -77,7 +77,7 @@ final class Members implements AutoCloseable {
 
     /** Starts members of etcd with its standard settings, and plaintext to clients. */
     static Members etcd(Run run, FabricCluster.Builder plan) throws IOException {
-        Packages.provide(Map.of(ETCD, "etcd-server"), line -> Run.say("%s", line));
+        DebianPackages.ensureInstalled(Map.of(ETCD, "etcd-server"), line -> Run.say("%s", line));
         return new Members(run, plan, true, (number, data, all, authority) -> {
             String name = MemberPlan.id(number);
             String url = "http://" + all.get(number) + ":" + FRONT_PORT;
@@ -112,7 +112,7 @@ final class Members implements AutoCloseable {
         Await.until("the first member leads", () -> leads(fronts[0]));
         try (FrontClient client = new FrontClient(MemberPlan.address(fronts[0]))) {
             for (int i = 1; i < fronts.length; i++) {
-                client.ask(Front.ADD_VOTER, MemberPlan.id(i), Await.LIMIT);
+                client.ask(Front.ADD_VOTER, MemberPlan.id(i), Await.DEFAULT_TIMEOUT);
             }
         }
     }

@@ -67,7 +67,7 @@ public final class Outages {
                             run.folder().resolve("joins.log"),
                             List.of("join", fabric.createToken(Role.PEER, 0).text()));
                     Acknowledgements puts = Acknowledgements.start(
-                            run.folder().resolve("puts.log"), Shell.words("put", etcd.fronts()))) {
+                            run.folder().resolve("puts.log"), Shell.args("put", etcd.fronts()))) {
                 Map<String, Subject> subjects = new LinkedHashMap<>();
                 subjects.put(
                         "fabric",

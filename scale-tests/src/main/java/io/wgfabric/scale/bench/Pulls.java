@@ -68,7 +68,10 @@ public final class Pulls {
             long term = members.log().highestTerm();
             members.node(leader).pause();
             try {
-                Await.until("another leader", Await.LIMIT, () -> members.log().highestTerm() > term);
+                Await.until(
+                        "another leader",
+                        Await.DEFAULT_TIMEOUT,
+                        () -> members.log().highestTerm() > term);
             } finally {
                 members.node(leader).unpause();
             }
@@ -139,9 +142,9 @@ public final class Pulls {
                 List<Pull> pulls = new ArrayList<>();
                 systems.forEach((system, members) -> pulls.add(new Pull(system, members, victim.of(members))));
                 pulls.forEach(Pull::begin);
-                Await.holds(LIMIT, () -> pulls.stream().allMatch(Pull::isSteady));
+                Await.poll(LIMIT, () -> pulls.stream().allMatch(Pull::isSteady));
                 pulls.forEach(Pull::end);
-                Await.holds(LIMIT, () -> pulls.stream().allMatch(Pull::isBack));
+                Await.poll(LIMIT, () -> pulls.stream().allMatch(Pull::isBack));
                 for (Pull pull : pulls) {
                     note(pull.figure(victim, round, run.load()));
                     pull.renew();

@@ -7,9 +7,9 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Packages;
-import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public final class Starts {
 
     /** {@code -Dbench.rounds=} changes the length. */
     public static void main(String[] arguments) throws Exception {
-        Packages.provide(Map.of("nebula", "nebula"), line -> Run.say("%s", line));
+        DebianPackages.ensureInstalled(Map.of("nebula", "nebula"), line -> Run.say("%s", line));
         System.setProperty(JvmCommands.LAUNCHER_PROPERTY, Following.launcher());
         // The lab takes the launcher's last build, so there has to be one.
         if (new ProcessBuilder(Following.launcher(), "--version")
@@ -77,16 +77,17 @@ public final class Starts {
         for (int round = 0; round < rounds; round++) {
             run.load();
             FabricNode peer = fabric.createNode(Role.PEER);
-            joins.add(millis(
-                    Times.of(() -> peer.launch(token)).plus(peer.machine().awaitAnswer(target))));
+            joins.add(millis(Durations.measure(() -> peer.launch(token))
+                    .plus(peer.machine().awaitPing(target))));
             peer.host().powerOff();
-            restarts.add(millis(Times.of(peer::relaunch).plus(peer.machine().awaitAnswer(target))));
+            restarts.add(
+                    millis(Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target))));
             LabHost other = network.add("n" + round, "10.77.8." + (10 + round));
             Address address = Address.parse("192.168.88." + (10 + round));
             certify(other, address);
             long began = System.nanoTime();
             Process nebula = startNebula(other, address, lighthouse);
-            other.awaitAnswer(LIGHTHOUSE);
+            other.awaitPing(LIGHTHOUSE);
             nebulas.add((System.nanoTime() - began) / 1e6);
             nebula.destroy();
         }
@@ -121,7 +122,7 @@ public final class Starts {
 
     private SwarmEngine engine(String name, String address) throws IOException {
         LabHost host = network.add(name, address);
-        Path log = network.logs().resolve(name + "-docker.log");
+        Path log = network.logDirectory().resolve(name + "-docker.log");
         return SwarmEngine.start(host, Files.createDirectories(folder().resolve(name)), log);
     }
 
@@ -142,7 +143,7 @@ public final class Starts {
     }
 
     private Path folder() {
-        return network.folder();
+        return network.directory();
     }
 
     private static void nebulaCert(LabHost host, Path folder, Object... arguments) {
@@ -178,7 +179,7 @@ public final class Starts {
                         leads ? "" : "\"" + LIGHTHOUSE + "\""));
         return host.spawn(
                 Map.of(),
-                network.logs().resolve(host.name() + "-nebula.log"),
+                network.logDirectory().resolve(host.name() + "-nebula.log"),
                 List.of("nebula", "-config", settings.toString()));
     }
 }

@@ -30,7 +30,7 @@ final class SwarmEngine implements AutoCloseable {
     }
 
     static boolean isPossible() {
-        return Shell.has("dockerd") && Shell.has("containerd") && Shell.has("docker");
+        return Shell.isInstalled("dockerd") && Shell.isInstalled("containerd") && Shell.isInstalled("docker");
     }
 
     /**

@@ -61,8 +61,8 @@ public final class Throughput {
         ways.put(HAND, byHand);
         ways.put("without WireGuard", other.host().address());
         int seconds = Run.number("seconds", 4);
-        Process server =
-                other.host().spawn(Map.of(), network.logs().resolve("iperf3-server.log"), List.of("iperf3", "-s"));
+        Process server = other.host()
+                .spawn(Map.of(), network.logDirectory().resolve("iperf3-server.log"), List.of("iperf3", "-s"));
         try {
             ways.values().forEach(target -> flow(one.host(), target, 1));
             for (int round = 0; round < Run.number("rounds", 7); round++) {
@@ -124,20 +124,20 @@ public final class Throughput {
     /** @return its public key */
     private static String make(LabNetwork network, LabHost host, Address address) {
         if (network.kernelHasWireGuard()) {
-            host.require("ip", "link", "add", BY_HAND, "type", "wireguard");
+            host.runChecked("ip", "link", "add", BY_HAND, "type", "wireguard");
         } else {
-            host.require("wireguard-go", BY_HAND);
+            host.runChecked("wireguard-go", BY_HAND);
         }
-        String key = network.folder().resolve(host.name() + "-by-hand.key").toString();
-        host.require("sh", "-c", "umask 077; wg genkey >\"$0\"", key);
-        host.require("wg", "set", BY_HAND, "listen-port", Integer.toString(PORT), "private-key", key);
-        host.require("ip", "addr", "add", address + "/24", "dev", BY_HAND);
-        host.require("ip", "link", "set", BY_HAND, "mtu", Integer.toString(Netmap.DEFAULT_MTU), "up");
-        return host.require("wg", "show", BY_HAND, "public-key").out().strip();
+        String key = network.directory().resolve(host.name() + "-by-hand.key").toString();
+        host.runChecked("sh", "-c", "umask 077; wg genkey >\"$0\"", key);
+        host.runChecked("wg", "set", BY_HAND, "listen-port", Integer.toString(PORT), "private-key", key);
+        host.runChecked("ip", "addr", "add", address + "/24", "dev", BY_HAND);
+        host.runChecked("ip", "link", "set", BY_HAND, "mtu", Integer.toString(Netmap.DEFAULT_MTU), "up");
+        return host.runChecked("wg", "show", BY_HAND, "public-key").out().strip();
     }
 
     private static void meet(LabHost host, String key, Address address, LabHost at) {
-        host.require(
+        host.runChecked(
                 "wg",
                 "set",
                 BY_HAND,

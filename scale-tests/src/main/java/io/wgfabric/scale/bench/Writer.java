@@ -86,9 +86,9 @@ public final class Writer {
     }
 
     private void greet(Member member) {
-        Await.until("a first write", Await.LIMIT, () -> {
+        Await.until("a first write", Await.DEFAULT_TIMEOUT, () -> {
             try {
-                member.put(value).get(Await.LIMIT.toSeconds(), TimeUnit.SECONDS);
+                member.put(value).get(Await.DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 return true;
             } catch (ExecutionException | TimeoutException e) {
                 return false;

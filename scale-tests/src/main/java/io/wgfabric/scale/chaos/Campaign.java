@@ -7,11 +7,11 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
+import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Packages;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.Links;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,13 +71,13 @@ final class Campaign implements AutoCloseable {
         this.seed = seed;
         this.summaries = summaries;
         System.out.println("==> " + name + ": seed " + seed);
-        Packages.provide(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
+        DebianPackages.ensureInstalled(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
         String snapshots = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
                 + (planned.compareTo(SHORT) <= 0 ? FEW_ENTRIES : MANY_ENTRIES);
         cluster = new Quorum(FabricCluster.of(machines, 0)
                 .withEngine(FabricCluster.Engine.NETNS)
                 .withoutTunnels()
-                .withJvmOptions(Shell.words(JvmCommands.FAST_STARTUP, snapshots))
+                .withJvmOptions(Shell.args(JvmCommands.FAST_STARTUP, snapshots))
                 .startEmpty());
         for (int i = 0; i < machines; i++) {
             Links.shrinkBuffers(cluster.fabric.createNode(Role.MGMT).host());
@@ -154,7 +154,7 @@ final class Campaign implements AutoCloseable {
         }
         long snapshots = cluster.members().stream()
                 .filter(node -> node.host()
-                        .sh("ls $1/raft", node.host().seen(node.host().data()))
+                        .sh("ls $1/raft", node.host().hostPath(node.host().dataDirectory()))
                         .contains(".snapshot"))
                 .count();
         figure("managersWithSnapshot", snapshots);
@@ -195,7 +195,7 @@ final class Campaign implements AutoCloseable {
         summary.put("violations", violations);
         String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(summary);
         System.out.println(json);
-        Trees.write(summaries.resolve(name + ".json"), json + "\n");
+        TestFiles.write(summaries.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
             throw new AssertionError(violations.size() + " violations, the first: " + violations.get(0) + "; logs in "
                     + cluster.fabric.logDirectory() + ", seed " + seed);
@@ -206,6 +206,6 @@ final class Campaign implements AutoCloseable {
     public void close() {
         progress.shutdownNow();
         cluster.fabric.close();
-        Clocks.sweep();
+        ClockSkewInjector.removeStaleSharedMemory();
     }
 }

@@ -31,7 +31,7 @@ final class DiskFaults {
     /** @param leader whether it happens to the leader, or to another */
     String full(boolean leader) {
         FabricNode host = cluster.victim(leader);
-        host.local().note("the disk is full now");
+        host.local().logEvent("the disk is full now");
         Disks.fill(host.host());
         stops(host, FULL);
         Disks.free(host.host());
@@ -45,12 +45,12 @@ final class DiskFaults {
      */
     String failing(boolean leader) {
         FabricNode host = cluster.victim(leader);
-        host.local().note("the disk fails now");
+        host.local().logEvent("the disk fails now");
         Disks.fail(host.host());
         stops(host, READ_ONLY);
         Disks.writable(host.host(), false);
         host.relaunch();
-        int status = host.machine().awaitEnd();
+        int status = host.machine().awaitExit();
         boolean said = host.tailOutput(20).stream().anyMatch(line -> line.contains("Read-only file system"));
         if (status == 0 || !said) {
             campaign.ledger.violation(
@@ -62,7 +62,7 @@ final class DiskFaults {
     }
 
     private void stops(FabricNode host, Pattern message) {
-        int status = host.machine().awaitEnd();
+        int status = host.machine().awaitExit();
         List<String> said = host.tailOutput(20);
         if (status == 0 || said.stream().noneMatch(line -> message.matcher(line).find())) {
             campaign.ledger.violation(host + " ended with status " + status + " and said " + said);

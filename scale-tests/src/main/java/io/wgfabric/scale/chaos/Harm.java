@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.netns.Links.Cut;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,12 +136,12 @@ final class Harm {
     void shiftClock(Set<FabricNode> victims, Random dice) {
         long jump = JUMPS.get(dice.nextInt(JUMPS.size())).toSeconds();
         long offset = dice.nextBoolean() ? jump : -jump;
-        victims.forEach(host -> Clocks.set(host.local(), offset));
+        victims.forEach(host -> ClockSkewInjector.setOffset(host.local(), offset));
         sleep(2_000 + dice.nextInt(10_000));
-        victims.forEach(host -> Clocks.set(host.local(), 0));
+        victims.forEach(host -> ClockSkewInjector.setOffset(host.local(), 0));
     }
 
     static void sleep(long millis) {
-        Await.pass(Duration.ofMillis(millis));
+        Await.sleep(Duration.ofMillis(millis));
     }
 }

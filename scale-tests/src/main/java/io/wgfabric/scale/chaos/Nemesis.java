@@ -1,9 +1,9 @@
 package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -156,7 +156,8 @@ final class Nemesis {
 
     private boolean begin(Kind kind) {
         boolean moves = kind == Kind.MOVE || kind == Kind.MOVE_ALL;
-        if ((moves && !Harm.RARE) || (kind == Kind.CLOCK && Clocks.library().isEmpty())) {
+        if ((moves && !Harm.RARE)
+                || (kind == Kind.CLOCK && ClockSkewInjector.library().isEmpty())) {
             return true;
         }
         if ((kind.changesMembers() || kind.majority) && !membership.tryAcquire()) {
@@ -256,9 +257,9 @@ final class Nemesis {
     private void emptyDisk(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             host.kill();
-            Trees.delete(host.host().data());
+            TestFiles.deleteRecursively(host.host().dataDirectory());
             host.relaunch();
-            if (host.machine().awaitEnd() == 0) {
+            if (host.machine().awaitExit() == 0) {
                 ledger.violation(host + " started from an empty disk");
             }
             cluster.remove(host);
@@ -277,10 +278,10 @@ final class Nemesis {
 
     private void retire(FabricNode host) {
         cluster.remove(host);
-        int status = host.machine().awaitEnd();
+        int status = host.machine().awaitExit();
         if (status != 1) {
             ledger.violation(host + " was removed and ended with status " + status + "; see "
-                    + host.local().log());
+                    + host.local().logFile());
         }
         host.wipe();
     }
@@ -338,6 +339,6 @@ final class Nemesis {
     }
 
     private void note(String what) {
-        Trees.append(log, Instant.now() + " " + what + "\n");
+        TestFiles.append(log, Instant.now() + " " + what + "\n");
     }
 }

@@ -2,7 +2,7 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Clocks;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
 import io.wgfabric.simulation.netns.Disks;
 import io.wgfabric.simulation.netns.Links.Cut;
 import java.nio.file.Path;
@@ -54,18 +54,19 @@ final class Suites {
         try (Campaign campaign = new Campaign("chaos-" + managers, machines, seed, length, pause(length), SUMMARIES)) {
             Nemesis nemesis = new Nemesis(campaign.cluster, campaign.ledger, length, seed);
             List<FabricNode> hosts = campaign.cluster.free();
-            hosts.forEach(host -> Clocks.give(host.host()));
+            hosts.forEach(host -> ClockSkewInjector.install(host.host()));
             campaign.start(managers, hosts, 2, nemesis::active);
             campaign.outages.restart();
             nemesis.start(campaign.outages);
-            Await.pass(length);
+            Await.sleep(length);
             Await.until("enough faults have begun", () -> nemesis.total() >= share(LEAST_FAULTS, length));
             nemesis.stop();
             campaign.awaitAcknowledged(share(managers > SMALL ? LEAST_AMONG_FIVE : LEAST_AMONG_THREE, length));
             campaign.conclude();
             campaign.figure("managers", managers);
             campaign.figure("faults", nemesis.counts());
-            campaign.figure("clocks", Clocks.library().isPresent() ? "shifted" : "not shifted: no libfaketime");
+            campaign.figure(
+                    "clocks", ClockSkewInjector.library().isPresent() ? "shifted" : "not shifted: no libfaketime");
             campaign.report();
         }
     }
@@ -94,7 +95,7 @@ final class Suites {
             for (int round = 1; round <= rounds; round++) {
                 long began = System.nanoTime();
                 campaign.awaitAcknowledged(campaign.ledger.ok.sum() + LEAST_IN_A_ROUND);
-                Await.pass(Duration.ofMillis(random.nextInt(300)));
+                Await.sleep(Duration.ofMillis(random.nextInt(300)));
                 hosts.forEach(host -> host.local().process().destroyForcibly());
                 hosts.forEach(FabricNode::kill);
                 hosts.forEach(FabricNode::relaunch);
@@ -154,12 +155,12 @@ final class Suites {
             campaign.cluster.links.cut(cuts);
             // The others hear that their connections are closed, and try to connect again.
             String closed = victim.host()
-                    .require("ss", "-K", "-t", "state", "established")
+                    .runChecked("ss", "-K", "-t", "state", "established")
                     .out();
             if (!closed.contains(":7800")) {
                 campaign.ledger.violation("this kernel closes no connections for ss -K: " + closed);
             }
-            Await.pass(BLACKHOLE);
+            Await.sleep(BLACKHOLE);
             campaign.awaitAcknowledged(LEAST_WITH_BLACKHOLE);
             judgeOutage(campaign, "could not be reached");
             campaign.cluster.links.heal(cuts);
@@ -178,7 +179,7 @@ final class Suites {
                 FabricNode victim = campaign.cluster.victim(ofLeader);
                 campaign.outages.restart();
                 campaign.cluster.links.pull(victim.host(), true);
-                Await.pass(PULLED);
+                Await.sleep(PULLED);
                 String what = ofLeader ? "leaderPulledOutageSeconds" : "followerPulledOutageSeconds";
                 campaign.figure(what, judgeOutage(campaign, ofLeader ? "led and vanished" : "followed and vanished"));
                 campaign.cluster.links.pull(victim.host(), false);

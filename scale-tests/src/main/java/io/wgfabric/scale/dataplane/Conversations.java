@@ -134,7 +134,7 @@ final class Conversations implements AutoCloseable {
                 command.add(nodes.indexOf(partner) + "=" + partner.v4());
             }
         }
-        return node.host().converse(command);
+        return node.host().spawnPiped(command);
     }
 
     private void say(String word) throws IOException {

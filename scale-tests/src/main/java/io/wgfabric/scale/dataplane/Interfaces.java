@@ -54,7 +54,7 @@ final class Interfaces {
     static Map<String, String> presharedKeys(FabricNode node) {
         Map<String, String> keys = new HashMap<>();
         node.host()
-                .require("wg", "show", NAMES.get(0), "preshared-keys")
+                .runChecked("wg", "show", NAMES.get(0), "preshared-keys")
                 .out()
                 .lines()
                 .forEach(line -> {

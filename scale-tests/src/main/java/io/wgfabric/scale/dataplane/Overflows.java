@@ -17,7 +17,8 @@ record Overflows(Map<String, Long> byNode) {
         for (FabricNode node : nodes) {
             counts.put(
                     node.name(),
-                    receiveErrors(node.host().require("cat", "/proc/net/snmp").out()));
+                    receiveErrors(
+                            node.host().runChecked("cat", "/proc/net/snmp").out()));
         }
         return new Overflows(counts);
     }

@@ -57,7 +57,7 @@ final class Rotations {
     /** Waits until each of these nodes has had other keys on both planes, whatever it does by then. */
     Duration awaitNewKeys(List<FabricNode> nodes) {
         Map<FabricNode, Set<String>> waiting = keys(nodes);
-        return Await.until("new keys of " + nodes, Await.LIMIT.multipliedBy(nodes.size()), () -> {
+        return Await.until("new keys of " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {
             waiting.entrySet().removeIf(each -> hasTurned(show(each.getKey()), each.getValue()));
             return waiting.isEmpty();
         });

@@ -23,7 +23,7 @@ final class Stalls implements AutoCloseable {
 
     private Stalls(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
         List<String> program = JvmCommands.forMainClass(Stream.class);
-        receiver = to.host().converse(program);
+        receiver = to.host().spawnPiped(program);
         out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
         in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
         if (!"ready".equals(out.readLine())) {

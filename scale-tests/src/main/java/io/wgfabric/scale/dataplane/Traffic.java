@@ -6,8 +6,8 @@ import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Packages;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,7 +118,7 @@ final class Traffic {
                 Stalls stalls = Stalls.between(fabric, tcpPair.one(), tcpPair.other());
                 Conversations talk = Conversations.start(fabric, pairs, PERIOD)) {
             Overflows before = Overflows.of(fabric.nodes());
-            talk.awaitAll(direction -> true, Await.LIMIT);
+            talk.awaitAll(direction -> true, Await.DEFAULT_TIMEOUT);
             stalls.forget();
             int begun = tcp.mark();
             String done = act.apply(talk);
@@ -150,7 +150,7 @@ final class Traffic {
      */
     static synchronized FabricCluster shared() {
         if (shared == null) {
-            Packages.provide(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
+            DebianPackages.ensureInstalled(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
             shared = FabricCluster.of(3, 4)
                     .withEngine(FabricCluster.Engine.NETNS)
                     .start();
@@ -162,6 +162,6 @@ final class Traffic {
     /** Prints a report, and keeps it in {@code target/dataplane}. */
     static void report(String name, String text) {
         System.out.println("\n" + name + "\n" + text);
-        Trees.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
+        TestFiles.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.report;
 
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -27,9 +27,9 @@ public final class LatencyTarget {
     public static synchronized void check(String name, Duration target, Duration measured) {
         boolean met = measured.compareTo(target) <= 0;
         String line = "Latency target %s: %s: %s (target %s)"
-                .formatted(met ? "met" : "missed", name, Times.text(measured), Times.text(target));
+                .formatted(met ? "met" : "missed", name, Durations.format(measured), Durations.format(target));
         System.out.println(line);
-        Trees.append(REPORT, line + "\n");
+        TestFiles.append(REPORT, line + "\n");
         Duration limit = Boolean.getBoolean("bench.enforce")
                 ? target
                 : target.multipliedBy(2).plus(TOLERANCE);

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.report;
 
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ public final class Table {
             throw new IllegalArgumentException("a row has " + rows.get(0).size() + " cells, not " + cells.length);
         }
         rows.add(Stream.of(cells)
-                .map(cell -> cell instanceof Duration time ? Times.text(time) : cell.toString())
+                .map(cell -> cell instanceof Duration time ? Durations.format(time) : cell.toString())
                 .toList());
     }
 

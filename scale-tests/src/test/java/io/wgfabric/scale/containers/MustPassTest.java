@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.lab.LabScenarios;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -55,7 +55,7 @@ final class MustPassTest {
         fabric.close();
         assertEquals(List.of(), fabric.leakedResources());
         assertTrue(
-                Trees.read(fabric.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
+                TestFiles.read(fabric.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
                 "a refused peer's log stays");
     }
 

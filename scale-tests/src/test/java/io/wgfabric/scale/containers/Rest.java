@@ -4,7 +4,7 @@ import io.wgfabric.scale.report.RunReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ProcessUse;
+import io.wgfabric.simulation.machine.ProcessUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,17 +17,17 @@ import java.util.stream.DoubleStream;
 final class Rest {
     private static final double KIB_PER_MIB = 1_024;
 
-    /** The name of the figure that {@link ProcessUse#ownKib} gives. */
+    /** The name of the figure that {@link ProcessUsage#anonymousKib} gives. */
     private static final String OWN = "of that no file's, MiB";
 
     private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
 
     /** The processes of a node at one moment. */
-    private record Look(long nanos, List<ProcessUse> processes) {
+    private record Look(long nanos, List<ProcessUsage> processes) {
         private Duration cpu(String program) {
             return processes.stream()
                     .filter(each -> each.name().equals(program))
-                    .map(ProcessUse::cpu)
+                    .map(ProcessUsage::cpu)
                     .reduce(Duration.ZERO, Duration::plus);
         }
     }
@@ -43,7 +43,7 @@ final class Rest {
     static Rest of(FabricCluster fabric, Duration time) {
         Rest rest = new Rest();
         Map<FabricNode, Look> before = look(fabric);
-        Await.pass(time);
+        Await.sleep(time);
         Map<FabricNode, Look> after = look(fabric);
         before.forEach((node, first) -> rest.add(node, first, after.getOrDefault(node, first)));
         return rest;
@@ -55,7 +55,7 @@ final class Rest {
 
     private void add(FabricNode node, Look first, Look last) {
         String role = node.isManager() ? "a manager" : "a peer";
-        for (ProcessUse process : last.processes()) {
+        for (ProcessUsage process : last.processes()) {
             if (!PROGRAMS.contains(process.name())) {
                 continue;
             }
@@ -64,7 +64,7 @@ final class Rest {
             double part = 100 * spent / (last.nanos() - first.nanos());
             String group = role + " at rest: " + process.name();
             add(group, "resident, MiB", process.residentKib() / KIB_PER_MIB);
-            add(group, OWN, process.ownKib() / KIB_PER_MIB);
+            add(group, OWN, process.anonymousKib() / KIB_PER_MIB);
             add(group, "processor, %", part);
             percent += part;
         }

@@ -14,8 +14,8 @@ import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.lab.LabScenarios;
-import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.PingStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -149,8 +149,8 @@ final class ScaleTest {
     void theLeaderDiesWhileOthersJoin() {
         FabricNode one = fabric.peers().get(0);
         FabricNode other = fabric.peers().get(1);
-        try (Flow flow = LabScenarios.startTraffic(one, other)) {
-            flow.awaitAnswers(1);
+        try (PingStream flow = LabScenarios.startTraffic(one, other)) {
+            flow.awaitReplies(1);
             Duration start = report.elapsed();
             fabric.createToken(Role.PEER, 1);
             report.fact("times", "a token is created", seconds(report.elapsed().minus(start)), "s");
@@ -161,7 +161,7 @@ final class ScaleTest {
             assertAllReached("while " + leader.name() + " is dead", MANAGERS - 1 + PEERS + LATE);
             report.fact("times", "late peers joined", seconds(joined.minus(killed)), "s");
             late.forEach(peer -> record("join after a kill", peer));
-            assertEquals(0, flow.during(() -> {}).lost(), "across the kill of the leader");
+            assertEquals(0, flow.measureDuring(() -> {}).lost(), "across the kill of the leader");
             restart(leader);
         }
         Duration back =
@@ -215,13 +215,13 @@ final class ScaleTest {
     void keysRotate() {
         FabricNode other = fabric.peers().get(REPEATS);
         for (FabricNode rotated : fabric.peers().subList(0, REPEATS)) {
-            try (Flow flow = LabScenarios.startTraffic(rotated, other)) {
-                flow.awaitAnswers(1);
+            try (PingStream flow = LabScenarios.startTraffic(rotated, other)) {
+                flow.awaitReplies(1);
                 long start = System.nanoTime();
                 report.event(NodeEvent.Kind.ROTATED, rotated.name());
                 fabric.rotateKeys(rotated);
                 report.series("rotation: asked → all have both new keys").recordSince(start);
-                assertEquals(0, flow.during(() -> {}).lost(), "across the rotation");
+                assertEquals(0, flow.measureDuring(() -> {}).lost(), "across the rotation");
             }
         }
     }
@@ -235,7 +235,7 @@ final class ScaleTest {
         report.event(NodeEvent.Kind.REVOKED, "a token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException refused = assertThrows(LabException.class, () -> fabric.addPeer(token));
-        assertTrue(refused.line().contains("was revoked"), refused.line());
+        assertTrue(refused.message().contains("was revoked"), refused.message());
         assertEquals(members, fabric.runCliJson("node", "list").findValuesAsString("id"));
         assertAllReached("at the end", fabric.runningNodes().size());
     }

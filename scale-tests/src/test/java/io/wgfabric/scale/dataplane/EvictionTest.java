@@ -11,7 +11,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -82,7 +82,7 @@ final class EvictionTest {
         long start = System.nanoTime();
         Thread ordering = new Thread(order, "order");
         ordering.start();
-        while (gone.size() < holders.size() && System.nanoTime() - start < Await.LIMIT.toNanos()) {
+        while (gone.size() < holders.size() && System.nanoTime() - start < Await.DEFAULT_TIMEOUT.toNanos()) {
             for (FabricNode node : holders) {
                 if (!gone.containsKey(node)
                         && Interfaces.peerKeys(node).stream().noneMatch(keys::contains)) {
@@ -130,7 +130,8 @@ final class EvictionTest {
             back.add(fabric.awaitMesh().requireComplete().elapsed());
         }
         Traffic.report(
-                "quarantine", figures(quarantined) + "\nall pairs up again after its release: " + Times.text(back));
+                "quarantine",
+                figures(quarantined) + "\nall pairs up again after its release: " + Durations.format(back));
         latencyTarget("eviction by quarantine", quarantined);
     }
 

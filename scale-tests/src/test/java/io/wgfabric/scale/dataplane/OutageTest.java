@@ -8,7 +8,7 @@ import io.wgfabric.scale.dataplane.Conversations.Pair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -50,10 +50,10 @@ final class OutageTest {
         fabric.awaitMesh().requireComplete();
         int nodes = list().size();
         try (Conversations talk = Conversations.start(fabric, Pair.all(fabric.nodes()), PERIOD)) {
-            talk.awaitAll(direction -> true, Await.LIMIT);
+            talk.awaitAll(direction -> true, Await.DEFAULT_TIMEOUT);
             managers.forEach(FabricNode::kill);
             long dead = System.nanoTime();
-            Await.pass(Duration.ofNanos(OUTAGE.toNanos() / 3));
+            Await.sleep(Duration.ofNanos(OUTAGE.toNanos() / 3));
 
             restarted.kill();
             restarted.restart();
@@ -63,13 +63,13 @@ final class OutageTest {
             rebuilt.restart();
             Duration up = talk.awaitAll(direction -> true, REBUILT);
             double dark = (System.nanoTime() - gone) / 1e9;
-            Await.pass(OUTAGE.minusNanos(System.nanoTime() - dead));
+            Await.sleep(OUTAGE.minusNanos(System.nanoTime() - dead));
             double outage = (System.nanoTime() - dead) / 1e9;
             Duration stillUp = talk.awaitAll(direction -> true, Duration.ofSeconds(5));
 
             fabric.restart(managers);
             Duration converged = Await.until("all nodes are online and have the same", () -> agree(nodes));
-            Await.pass(Duration.ofSeconds(5));
+            Await.sleep(Duration.ofSeconds(5));
             List<Direction> directions = talk.stop();
             List<Direction> untouched =
                     directions.stream().filter(each -> !each.touches(rebuilt)).toList();
@@ -87,9 +87,9 @@ final class OutageTest {
                                             + " %.1f s after the agent's start)%n",
                                     dark,
                                     up.toMillis() / 1e3)
-                            + "at the end of the outage every pair talked within " + Times.text(stillUp)
+                            + "at the end of the outage every pair talked within " + Durations.format(stillUp)
                             + "\nafter the managers' return all nodes had the same within "
-                            + Times.text(converged));
+                            + Durations.format(converged));
             assertEquals(
                     List.of(),
                     untouched.stream().filter(each -> each.lost() > 0).toList());

@@ -7,7 +7,7 @@ import io.wgfabric.scale.dataplane.Conversations.Pair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ final class PresharedKeysTest {
     private Duration set(String state) {
         long start = System.nanoTime();
         fabric.runCliJson("mesh", "set", "--pre-shared-keys", state);
-        Await.until("all nodes have keys for it", Await.LIMIT, this::isDone);
+        Await.until("all nodes have keys for it", Await.DEFAULT_TIMEOUT, this::isDone);
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
@@ -90,7 +90,8 @@ final class PresharedKeysTest {
                             assertEquals(key, second.get(pair), pair);
                         }
                     });
-                    return "all seven nodes had them after " + Times.text(on) + "; a rotation: " + Times.text(took);
+                    return "all seven nodes had them after " + Durations.format(on) + "; a rotation: "
+                            + Durations.format(took);
                 });
         assertEquals(List.of(), outcome.faults());
     }
@@ -105,14 +106,14 @@ final class PresharedKeysTest {
         FabricNode restarted = peer(2);
         List<Pair> pairs = Pair.star(restarted, fabric.peers());
         try (Conversations talk = Conversations.start(fabric, pairs, Traffic.PERIOD)) {
-            talk.awaitAll(direction -> true, Await.LIMIT);
+            talk.awaitAll(direction -> true, Await.DEFAULT_TIMEOUT);
             managers.forEach(FabricNode::kill);
             restarted.kill();
             Interfaces.kill(restarted);
             restarted.restart();
-            Duration up = talk.awaitAll(direction -> true, Await.LIMIT);
+            Duration up = talk.awaitAll(direction -> true, Await.DEFAULT_TIMEOUT);
             assertEquals(before, presharedKeys());
-            Traffic.report("pre-shared keys without managers", "all pairs talk after " + Times.text(up));
+            Traffic.report("pre-shared keys without managers", "all pairs talk after " + Durations.format(up));
         } finally {
             fabric.restart(managers);
         }
@@ -121,13 +122,13 @@ final class PresharedKeysTest {
     @Test
     @Order(3)
     void switchedOffTheyCostNoPacket() {
-        Await.until("it is at rest", Await.LIMIT, this::isDone);
+        Await.until("it is at rest", Await.DEFAULT_TIMEOUT, this::isDone);
         List<Pair> pairs = Pair.all(fabric.peers());
         Traffic.Outcome outcome =
                 traffic.during("pre-shared keys go", pairs, new Pair(peer(1), peer(2)), Set.of(), talk -> {
                     Duration off = set("off");
                     assertEquals(Map.of(), presharedKeys());
-                    return "no node had any after " + Times.text(off);
+                    return "no node had any after " + Durations.format(off);
                 });
         assertEquals(List.of(), outcome.faults());
     }

@@ -7,7 +7,7 @@ import io.wgfabric.scale.dataplane.Conversations.Pair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +69,7 @@ final class RotationTest {
     @Tag("smoke")
     void rotationsByHandLoseNothing() {
         assertFlawless(talking("by hand", Set.of(), talk -> {
-            return "rotations: " + Times.text(rotations.byHand(peer(1), ROTATIONS));
+            return "rotations: " + Durations.format(rotations.byHand(peer(1), ROTATIONS));
         }));
     }
 
@@ -88,7 +88,7 @@ final class RotationTest {
                 fabric.runCliJson("mesh", "set", "--rotate-every", "never");
             }
             Await.until("all are at rest", () -> fabric.nodes().stream().allMatch(rotations::isAtRest));
-            return "all seven had new keys, begun and ended unasked, after " + Times.text(took);
+            return "all seven had new keys, begun and ended unasked, after " + Durations.format(took);
         }));
     }
 
@@ -104,7 +104,7 @@ final class RotationTest {
                 three.forEach(rotations::begin);
                 took.add(rotations.awaitEnd(before));
             }
-            return "rotations of three nodes at once: " + Times.text(took);
+            return "rotations of three nodes at once: " + Durations.format(took);
         }));
     }
 
@@ -124,7 +124,7 @@ final class RotationTest {
             } finally {
                 leader.restart();
             }
-            return leader + " led and was killed in " + phase + "; rotation: " + Times.text(took);
+            return leader + " led and was killed in " + phase + "; rotation: " + Durations.format(took);
         }));
     }
 
@@ -140,8 +140,9 @@ final class RotationTest {
             } finally {
                 away.reconnect();
             }
-            Duration back = talk.awaitAll(direction -> true, Await.LIMIT);
-            return "rotation: " + Times.text(took) + "; all pairs of p4 up after its return: " + Times.text(back);
+            Duration back = talk.awaitAll(direction -> true, Await.DEFAULT_TIMEOUT);
+            return "rotation: " + Durations.format(took) + "; all pairs of p4 up after its return: "
+                    + Durations.format(back);
         }));
     }
 
@@ -158,8 +159,8 @@ final class RotationTest {
             } finally {
                 isolate(alone, false);
             }
-            return "cut off for " + Times.text(CUT_OFF) + "; rotation over after another "
-                    + Times.text(List.of(rotations.awaitEnd(before)));
+            return "cut off for " + Durations.format(CUT_OFF) + "; rotation over after another "
+                    + Durations.format(List.of(rotations.awaitEnd(before)));
         }));
     }
 
@@ -175,10 +176,10 @@ final class RotationTest {
             Duration still = talk.awaitAll(direction -> true, Duration.ofSeconds(5));
             peer(1).restart();
             Duration settled = Await.until("it is at rest", () -> isSettled(peer(1)));
-            return "killed in " + phase + "; over after " + Times.text(given)
+            return "killed in " + phase + "; over after " + Durations.format(given)
                     + "; all pairs talk then ("
-                    + Times.text(still) + "), settled "
-                    + Times.text(settled) + " after its return";
+                    + Durations.format(still) + "), settled "
+                    + Durations.format(settled) + " after its return";
         }));
     }
 
@@ -213,9 +214,9 @@ final class RotationTest {
                         .append(": ")
                         .append(turned ? "completed" : "given up")
                         .append(" after ")
-                        .append(Times.text(over))
+                        .append(Durations.format(over))
                         .append(", all pairs talk after ")
-                        .append(Times.text(talked))
+                        .append(Durations.format(talked))
                         .append('\n');
             }
             return told.toString();
@@ -231,6 +232,6 @@ final class RotationTest {
                 add chain inet cut out { type filter hook output priority 0 ; }
                 add rule inet cut out tcp dport %1$d drop
                 """;
-        peer.host().require("nft", cut ? rules.formatted(ServerSettings.DEFAULT_PORT) : "delete table inet cut");
+        peer.host().runChecked("nft", cut ? rules.formatted(ServerSettings.DEFAULT_PORT) : "delete table inet cut");
     }
 }

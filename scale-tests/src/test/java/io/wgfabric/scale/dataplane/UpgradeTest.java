@@ -10,10 +10,10 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,9 +46,9 @@ final class UpgradeTest {
 
     /** Unpacks a package, and returns its command, which has made its archive of classes as after an installation. */
     private Path unpack(String file, String name) {
-        Shell.require("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), folder.toString());
+        Shell.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), folder.toString());
         Path command = folder.resolve("usr/share/" + name + "/fabric");
-        assertTrue(Shell.run(Await.LIMIT, Map.of(), List.of(command.toString(), "--version"))
+        assertTrue(Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(command.toString(), "--version"))
                 .ok());
         return command;
     }
@@ -74,7 +74,8 @@ final class UpgradeTest {
             Path backup = folder.resolve("before.backup");
             first.runCli("backup", backup);
             Path key = folder.resolve("sealing.key");
-            first.runChecked("cp", first.local().data().resolve("sealing.key").toString(), key.toString());
+            first.runChecked(
+                    "cp", first.local().dataDirectory().resolve("sealing.key").toString(), key.toString());
             int level = fabric.runCliJson("status").path("level").asInt();
             measure("all up", fabric.peers(), () -> {
                 replaceAndAwaitOthers(first, next);
@@ -86,7 +87,7 @@ final class UpgradeTest {
             fabric.rotateKeys(rotated);
             fabric.awaitMesh().requireComplete();
             List<FabricNode> others = fabric.peers().subList(1, fabric.peers().size());
-            Flow cutOff = rotated.startPing(others.get(0).v4(), PING);
+            PingStream cutOff = rotated.startPing(others.get(0).v4(), PING);
             measure("all back, by the backup", others, () -> {
                 fabric.peers().forEach(node -> replace(node, old));
                 restore(managers, old, backup, key);
@@ -99,7 +100,7 @@ final class UpgradeTest {
 
     private static void begin(FabricNode node, Path command) {
         stop(node);
-        node.local().install(JvmCommands.launcher(command.toString(), List.of()));
+        node.local().setCommand(JvmCommands.launcher(command.toString(), List.of()));
         node.relaunch();
     }
 
@@ -118,14 +119,14 @@ final class UpgradeTest {
 
     private static void stop(FabricNode node) {
         node.local().process().destroy();
-        node.machine().awaitEnd();
+        node.machine().awaitExit();
     }
 
     private static void wipe(FabricNode manager, Path command) {
         stop(manager);
         manager.runCli("server", "erase", "--yes");
         manager.wipe();
-        manager.local().install(JvmCommands.launcher(command.toString(), List.of()));
+        manager.local().setCommand(JvmCommands.launcher(command.toString(), List.of()));
     }
 
     private void join(FabricNode manager) {
@@ -156,23 +157,23 @@ final class UpgradeTest {
     }
 
     private void measure(String what, List<FabricNode> peers, Runnable change) {
-        Flow pings = IntStream.range(0, peers.size())
+        PingStream pings = IntStream.range(0, peers.size())
                 .mapToObj(at -> peers.get(at)
                         .startPing(peers.get((at + 1) % peers.size()).v4(), PING))
-                .reduce(Flow::and)
+                .reduce(PingStream::and)
                 .orElseThrow();
         AtomicBoolean over = new AtomicBoolean();
         CompletableFuture<Duration> gap =
                 CompletableFuture.supplyAsync(() -> longestGap(over), task -> new Thread(task).start());
         long began = System.nanoTime();
-        PingCount count;
+        PingStats count;
         try {
-            count = pings.during(change);
+            count = pings.measureDuring(change);
         } finally {
             over.set(true);
         }
-        System.out.println(what + ": " + Times.text(Times.since(began)) + "; " + count + "; at most "
-                + Times.text(gap.join()) + " without a decision");
+        System.out.println(what + ": " + Durations.format(Durations.since(began)) + "; " + count + "; at most "
+                + Durations.format(gap.join()) + " without a decision");
         assertEquals(0, count.lost(), what);
     }
 
@@ -180,9 +181,10 @@ final class UpgradeTest {
     private Duration longestGap(AtomicBoolean over) {
         List<Duration> times = new ArrayList<>();
         while (!over.get()) {
-            times.add(Times.of(() -> fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))));
-            Await.pass(DECISION);
+            times.add(Durations.measure(
+                    () -> fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))));
+            Await.sleep(DECISION);
         }
-        return Times.worst(times);
+        return Durations.max(times);
     }
 }

@@ -3,7 +3,7 @@ package io.wgfabric.scale.docs;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class Keyboard {
         this.host = host;
         this.site = site;
         disk = host.disk();
-        Trees.create(disk.resolve("lib"));
+        TestFiles.createDirectories(disk.resolve("lib"));
     }
 
     /** The output of a program, and its exit status; 0 for a program that goes on. */
@@ -87,7 +87,7 @@ final class Keyboard {
      */
     Printed serve(String line, boolean waits) {
         // An agent whose node was removed ends by itself.
-        host.awaitEnd();
+        host.awaitExit();
 
         Map<String, String> watched = new HashMap<>(environment());
         watched.put("FABRIC_JAVA_OPTS", "-Dfabric.terminal=true");
@@ -112,6 +112,6 @@ final class Keyboard {
             throw new LabException("nothing runs on " + name);
         }
         host.process().destroy();
-        host.awaitEnd();
+        host.awaitExit();
     }
 }

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.scale.docs.Transcript.Entry;
 import io.wgfabric.scale.docs.Walk.Done;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Times;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,7 +61,7 @@ final class RunbookTest {
     void everyDiskIsLostInTurn_andThenAll() throws IOException {
         walk("DRILL.md");
         times.forEach((section, all) -> System.out.println(section + ": " + all.size() + " commands in "
-                + Times.text(all.stream().reduce(Duration.ZERO, Duration::plus))));
+                + Durations.format(all.stream().reduce(Duration.ZERO, Duration::plus))));
     }
 
     private void walk(String name) throws IOException {
@@ -78,7 +78,7 @@ final class RunbookTest {
                 }
                 long began = System.nanoTime();
                 String what = wrong(walk, entry);
-                times.computeIfAbsent(section, key -> new ArrayList<>()).add(Times.since(began));
+                times.computeIfAbsent(section, key -> new ArrayList<>()).add(Durations.since(began));
                 if (!what.isEmpty()) {
                     wrong.add(name + ":" + (entry.line() + 1) + ": " + entry.machine() + "$ " + entry.command() + "\n"
                             + what);

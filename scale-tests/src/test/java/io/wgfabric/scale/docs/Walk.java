@@ -66,7 +66,7 @@ final class Walk implements AutoCloseable {
     }
 
     private void prepare(List<String> names) throws IOException {
-        Path site = network.folder().resolve("site");
+        Path site = network.directory().resolve("site");
         Path bin = Files.createDirectories(site.resolve("bin"));
         Files.createDirectories(site.resolve("desk"));
         List<String> program = new ArrayList<>(JvmCommands.fabric(JvmCommands.FAST_STARTUP));
@@ -126,7 +126,7 @@ final class Walk implements AutoCloseable {
             printed = machine.run(line);
             long deadline = System.nanoTime() + PATIENCE.toNanos();
             while (ASKS.matcher(command).matches() && isUnlike(entry, printed) && System.nanoTime() < deadline) {
-                Await.pass(Duration.ofMillis(500));
+                Await.sleep(Duration.ofMillis(500));
                 printed = machine.run(line);
             }
         }

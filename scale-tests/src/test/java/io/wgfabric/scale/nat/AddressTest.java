@@ -7,7 +7,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,10 +54,10 @@ abstract class AddressTest extends LabTest {
             long start = System.nanoTime();
             pairs.add(fabric.awaitMesh().requireComplete().elapsed());
             assertTrue(hearManagers(fabric.nodes()));
-            control.add(Times.since(start));
+            control.add(Durations.since(start));
         }
-        table.row(moved, named, Times.worst(pairs), Times.median(control), Times.worst(control));
-        latencyTarget("reconnect after an address change of " + moved, 10, Times.worst(control));
+        table.row(moved, named, Durations.max(pairs), Durations.median(control), Durations.max(control));
+        latencyTarget("reconnect after an address change of " + moved, 10, Durations.max(control));
         assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 }

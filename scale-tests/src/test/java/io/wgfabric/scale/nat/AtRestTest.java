@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -73,7 +73,7 @@ final class AtRestTest extends LabTest {
         Await.until("each node sends one heartbeat to each of two managers", () -> {
             double before = heartbeats();
             assertFalse(
-                    Await.holds(
+                    Await.poll(
                             PresenceTracker.IDLE_HEARTBEAT_INTERVAL,
                             () -> !named(fabric.managers(), status -> !status.equals("online"))
                                     .isEmpty()),
@@ -97,7 +97,7 @@ final class AtRestTest extends LabTest {
                     "both are offline",
                     () -> named(List.of(manager), "offline"::equals).equals(Set.of("p1", "p2")));
         }
-        Duration shown = Times.since(began);
+        Duration shown = Durations.since(began);
         pulled.reconnect();
         frozen.unpause();
         table.row("a pulled cable and a frozen agent show after", shown);
@@ -111,11 +111,11 @@ final class AtRestTest extends LabTest {
         FabricNode one = peers.get(2);
         FabricNode other = peers.get(3);
         one.runChecked("wg", "set", FabricNode.INTERFACE, "peer", other.publicKey(), "remove");
-        try (Flow unanswered = one.startPing(other.v4(), Duration.ofSeconds(1))) {
+        try (PingStream unanswered = one.startPing(other.v4(), Duration.ofSeconds(1))) {
             Duration back = await("the entry is back", () -> one.isDirect(other));
             table.row("an entry that was removed is back after", back);
             latencyTarget("a deleted peer entry is restored", 7, back);
-            unanswered.awaitAnswers(1);
+            unanswered.awaitReplies(1);
         }
     }
 
@@ -128,7 +128,7 @@ final class AtRestTest extends LabTest {
         gone.disconnect();
         Set<String> offline = new TreeSet<>();
         assertFalse(
-                Await.holds(PresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
+                Await.poll(PresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
                     offline.addAll(named(others, "offline"::equals));
                     return offline.stream().anyMatch(name -> !name.equals(gone.name()));
                 }),

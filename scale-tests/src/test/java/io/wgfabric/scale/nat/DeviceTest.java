@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,7 +83,7 @@ final class DeviceTest extends LabTest {
         LabHost laptop = host("laptop");
         assertFalse(laptop.reaches(web.address()));
         wgQuick(laptop, deviceFile(laptop, "full.conf", "--exit"));
-        laptop.awaitAnswer(web.address());
+        laptop.awaitPing(web.address());
         reachesAll(laptop);
     }
 
@@ -96,8 +96,8 @@ final class DeviceTest extends LabTest {
         for (String topology : List.of("mesh", "hub")) {
             fabric.runCliJson("mesh", "set", "--topology", topology);
             assertTrue(hearManagers(List.of(db, gateway)));
-            db.machine().awaitAnswer(till.address());
-            till.awaitAnswer(db.v4());
+            db.machine().awaitPing(till.address());
+            till.awaitPing(db.v4());
             reachesAll(router);
         }
     }
@@ -106,7 +106,7 @@ final class DeviceTest extends LabTest {
     @Test
     void rulesHoldForPacketsFromAndToADevice() {
         assertTrue(db.host().isRefused(own, PORT));
-        Path policy = Trees.write(network.folder().resolve("policy.yaml"), """
+        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}
                   - {from: ["node:db"], to: ["tag:staff"], ports: [tcp/22]}
@@ -132,7 +132,7 @@ final class DeviceTest extends LabTest {
         gateway.restart();
         phone.sh("wg-quick down $1", phone.disk().resolve("phone.conf"));
         wgQuick(phone, phone.disk().resolve("phone.conf"));
-        phone.awaitAnswer(db.v4());
+        phone.awaitPing(db.v4());
         fabric.restart(fabric.managers());
     }
 
@@ -145,7 +145,7 @@ final class DeviceTest extends LabTest {
                 await("it is cut off", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
         LabHost guest = host("guest");
         wgQuick(guest, deviceFile(guest, "guest.conf", "--ttl", "20s"));
-        table.row("a new device has an answer", guest.awaitAnswer(db.v4()));
+        table.row("a new device has an answer", guest.awaitPing(db.v4()));
         await("it has expired", () -> !guest.reaches(db.v4()));
         assertEquals(
                 "expired",
@@ -162,7 +162,7 @@ final class DeviceTest extends LabTest {
                 "it has the key",
                 () -> gateway.run("wg", "show", "wgf0d", "public-key").out().contains(key));
         gateway.runCli("peer", "leave");
-        gateway.machine().awaitEnd();
+        gateway.machine().awaitExit();
         assertEquals("", gateway.host().sh("(ip link; ip rule; nft list tables) | grep -E 'wgf|518' || :"));
     }
 }

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.PingCount;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,26 +48,26 @@ final class DirectWayTest extends LabTest {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode end = round % 2 == 0 ? a : b;
             boolean incoming = round / 2 % 2 == 0;
-            Flow talk = a.startPing(b.v4(), INTERVAL);
-            talk.awaitAnswers(TALK);
+            PingStream talk = a.startPing(b.v4(), INTERVAL);
+            talk.awaitReplies(TALK);
             cut(end, incoming);
-            talk.awaitAnswers(10);
-            Flow back = a.startPing(b.v4(), INTERVAL);
-            silences.add(talk.stop().longest());
+            talk.awaitReplies(10);
+            PingStream back = a.startPing(b.v4(), INTERVAL);
+            silences.add(talk.stop().longestOutage());
             Duration took = mend(end);
-            back.awaitAnswers(30);
-            PingCount count = back.stop();
+            back.awaitReplies(30);
+            PingStats count = back.stop();
             table.row(end + (incoming ? ", incoming" : ", outgoing"), silences.get(round), took, count);
             assertTrue(count.lost() <= 1, "at most the packet that is on its way: " + count);
         }
-        latencyTarget("failover to a relay, median", 3, Times.median(silences));
-        latencyTarget("failover to a relay, worst", 6, Times.worst(silences));
+        latencyTarget("failover to a relay, median", 3, Durations.median(silences));
+        latencyTarget("failover to a relay, worst", 6, Durations.max(silences));
         assertEquals(0, network.wire().counted(IN_CLEAR));
     }
 
     @Test
     void atRestBothEndsKnowSoon() {
-        a.machine().awaitAnswer(b.v4());
+        a.machine().awaitPing(b.v4());
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode end = round % 2 == 0 ? a : b;
             Duration known = cut(end, true);

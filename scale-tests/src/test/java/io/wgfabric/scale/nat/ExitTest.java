@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +68,7 @@ final class ExitTest extends LabTest {
         web.nft(ARRIVALS.formatted("169.254.2.1", "2001:db8:77::1"));
         network.addAddress(host, Address.parse("2001:db8:1::1"));
         peer = fabric.addPeer(host);
-        host.awaitAnswer(exit.v6());
+        host.awaitPing(exit.v6());
         ownRules = rules();
         host.nft(COUNTERS.formatted(WEB_V6));
     }
@@ -112,7 +112,7 @@ final class ExitTest extends LabTest {
     @Test
     void nobodyIsSentThroughAnExitNodeUnasked_andWhoAsksIsSeenUnderItsAddress() {
         route(exit, ALL);
-        assertFalse(Await.holds(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
+        assertFalse(Await.poll(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
         assertEquals(ownRules, rules());
         table.row("the peer asks for the exit node", choose());
         assertEquals(0, web.counted("lab-arrivals"));
@@ -121,7 +121,8 @@ final class ExitTest extends LabTest {
     @Order(2)
     @Test
     void keysRotateWithoutALoss() {
-        PingCount count = peer.startPing(WEB).during(() -> List.of(peer, exit).forEach(fabric::rotateKeys));
+        PingStats count =
+                peer.startPing(WEB).measureDuring(() -> List.of(peer, exit).forEach(fabric::rotateKeys));
         table.row("the keys of both ends rotate", count);
         assertEquals(0, count.lost());
         assertTrue(peer.reaches(WEB, WEB_V6));
@@ -130,7 +131,7 @@ final class ExitTest extends LabTest {
     @Order(3)
     @Test
     void whileTheExitNodeIsDeadNothingLeavesAndTheAgentIsHeard() {
-        Flow flow = peer.startPing(WEB);
+        PingStream flow = peer.startPing(WEB);
         exit.disconnect();
         await("the exit node is missed", () -> is(exit, "offline"));
         peer.kill();
@@ -186,7 +187,7 @@ final class ExitTest extends LabTest {
     void whoLeavesLeavesNothingBehind() {
         choose();
         peer.runCli("peer", "leave");
-        host.awaitEnd();
+        host.awaitExit();
         await("the rules are as before the join", () -> rules().equals(rulesOfBefore));
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -127,7 +127,7 @@ final class FeaturesTest extends LabTest {
     void policyAllowsOnlyListedSourcesAndPorts() {
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
         fabric.runCliJson("node", "tag", "web", "+web");
-        Path policy = Trees.write(network.folder().resolve("policy.yaml"), """
+        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["tag:web"], to: ["node:db"], ports: [tcp/5432]}
                 """);

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Flow;
-import io.wgfabric.simulation.machine.Parallel;
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,17 +51,18 @@ final class GatewayTest extends LabTest {
 
     /** Sends packets from every device during an event, and returns the longest silence of any. */
     private Duration during(String story, Address target, Runnable event) {
-        List<Flow> flows =
-                devices.stream().map(device -> new Flow(device, target, EVERY)).toList();
-        Parallel.map(flows, flow -> Times.of(() -> flow.awaitAnswers(3)));
+        List<PingStream> flows = devices.stream()
+                .map(device -> new PingStream(device, target, EVERY))
+                .toList();
+        ParallelTasks.map(flows, flow -> Durations.measure(() -> flow.awaitReplies(3)));
         event.run();
-        List<Duration> silences = List.copyOf(Parallel.map(flows, flows.size(), flow -> {
-                    flow.awaitAnswers(25);
-                    return flow.stop().longest();
+        List<Duration> silences = List.copyOf(ParallelTasks.map(flows, flows.size(), flow -> {
+                    flow.awaitReplies(25);
+                    return flow.stop().longestOutage();
                 })
                 .values());
-        table.row(story, DEVICES, Times.median(silences), Times.worst(silences));
-        return Times.worst(silences);
+        table.row(story, DEVICES, Durations.median(silences), Durations.max(silences));
+        return Durations.max(silences);
     }
 
     /** Makes a device's file and returns its section for the server: every second one as wg-easy writes it. */
@@ -71,7 +72,7 @@ final class GatewayTest extends LabTest {
         String preshared = number % 2 == 0 ? "PresharedKey = " + device.sh("wg genpsk") + "\n" : "";
         String address = "10.8.0." + (number + 2);
         device.setName("vpn.example.org", FLOATING);
-        wgQuick(device, Trees.write(device.disk().resolve("home.conf"), """
+        wgQuick(device, TestFiles.write(device.disk().resolve("home.conf"), """
                 [Interface]
                 PrivateKey = %s
                 Address = %s/24
@@ -87,12 +88,12 @@ final class GatewayTest extends LabTest {
     }
 
     private void awaitAll(Address target) {
-        Parallel.map(devices, device -> device.awaitAnswer(target));
+        ParallelTasks.map(devices, device -> device.awaitPing(target));
     }
 
     private void startAgain(FabricNode gateway) {
         gateway.restart();
-        gateway.machine().awaitAnswer(db.v4());
+        gateway.machine().awaitPing(db.v4());
     }
 
     @Order(1)
@@ -100,7 +101,7 @@ final class GatewayTest extends LabTest {
     void importedClientsGoOnWithoutAChange() {
         String key = old.sh("wg genkey");
         String shown = old.sh("echo $1 | wg pubkey", key);
-        Path file = Trees.write(
+        Path file = TestFiles.write(
                 old.disk().resolve("wg0.conf"),
                 "# Server\n[Interface]\nPrivateKey = " + key + "\nAddress = 10.8.0.1/24\nListenPort = 51900\nPreUp = \n"
                         + IntStream.range(0, DEVICES)

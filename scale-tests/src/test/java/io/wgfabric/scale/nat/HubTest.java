@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.Shell;
 import java.time.Duration;
 import java.util.HashSet;
@@ -39,9 +39,9 @@ final class HubTest extends LabTest {
     }
 
     /** Counts echo requests between the spokes: IPv4 one way, IPv6 the other. */
-    private PingCount during(String story, Runnable event) {
-        PingCount count =
-                spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).during(event);
+    private PingStats during(String story, Runnable event) {
+        PingStats count =
+                spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).measureDuring(event);
         table.row(story, count);
         return count;
     }
@@ -58,7 +58,7 @@ final class HubTest extends LabTest {
     void spokesTalkThroughAHub() {
         assertEquals(
                 0,
-                during("nothing happens", () -> Await.pass(Duration.ofSeconds(3)))
+                during("nothing happens", () -> Await.sleep(Duration.ofSeconds(3)))
                         .lost());
     }
 
@@ -68,10 +68,12 @@ final class HubTest extends LabTest {
         router.runCli("peer", "offer", "10.3.1.0/24");
         assertFalse(spoke.reaches(printer));
         approve(router, "10.3.1.0/24");
-        table.row("a network behind a spoke is approved", spoke.machine().awaitAnswer(printer));
+        table.row("a network behind a spoke is approved", spoke.machine().awaitPing(printer));
         assertEquals(
                 0,
-                spoke.startPing(printer).during(() -> fabric.rotateKeys(router)).lost());
+                spoke.startPing(printer)
+                        .measureDuring(() -> fabric.rotateKeys(router))
+                        .lost());
     }
 
     @Order(3)
@@ -79,7 +81,7 @@ final class HubTest extends LabTest {
     void aSpokeDoesNotReachOnItsOwnAccountWhatNobodyApproved() {
         FabricNode hub = fabric.manager();
         Address secret = network.addBehind(hub.host(), "secret", "10.4.1.2").address();
-        String allowed = String.join(",", Shell.words(spoke.allowedIps(hub), secret));
+        String allowed = String.join(",", Shell.args(spoke.allowedIps(hub), secret));
         during("a network that is not approved", () -> {
             spoke.host()
                     .sh(
@@ -111,7 +113,7 @@ final class HubTest extends LabTest {
         latencyTarget(
                 "hub failover",
                 20,
-                during("the hub's cable is pulled", first::disconnect).longest());
+                during("the hub's cable is pulled", first::disconnect).longestOutage());
         during("it is plugged in again", () -> {
             first.reconnect();
             await("it carries again", () -> hub().equals(Optional.of(first)));
@@ -124,11 +126,11 @@ final class HubTest extends LabTest {
         latencyTarget(
                 "switch from hub to mesh",
                 2,
-                during("hub becomes mesh", () -> become("mesh")).longest());
+                during("hub becomes mesh", () -> become("mesh")).longestOutage());
         latencyTarget(
                 "switch from mesh to hub",
                 2,
-                during("mesh becomes hub", () -> become("hub")).longest());
+                during("mesh becomes hub", () -> become("hub")).longestOutage());
     }
 
     @Order(7)
@@ -141,6 +143,6 @@ final class HubTest extends LabTest {
                 "a spoke is quarantined",
                 await("it is cut off", () -> router.unreachable(all).equals(all) && !spoke.reaches(printer)));
         fabric.runCliJson("node", "release", router.name());
-        spoke.machine().awaitAnswer(router.v4());
+        spoke.machine().awaitPing(router.v4());
     }
 }

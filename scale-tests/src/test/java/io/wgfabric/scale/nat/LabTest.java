@@ -7,7 +7,7 @@ import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.LabNetwork;
 import java.nio.file.Path;
@@ -79,12 +79,13 @@ abstract class LabTest {
     final boolean hearManagers(List<FabricNode> nodes) {
         String name = "news" + System.nanoTime();
         fabric.runCliJson("dns", "add", name, "CNAME", "m1");
-        return Await.holds(
+        return Await.poll(
                 LIMIT,
                 () -> nodes.stream()
-                        .allMatch(node -> Trees.read(node.host().data().resolve("netmap.jws"), 0)
-                                        .contains(name)
-                                || node.host().read("/etc/hosts").contains(name)));
+                        .allMatch(node ->
+                                TestFiles.read(node.host().dataDirectory().resolve("netmap.jws"), 0)
+                                                .contains(name)
+                                        || node.host().readFile("/etc/hosts").contains(name)));
     }
 
     /** Counts the packets of a node's pools that arrive at the wire, or leave a host, outside the fabric's tunnels. */

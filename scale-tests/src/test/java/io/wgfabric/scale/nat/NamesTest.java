@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.netns.LabHost;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -182,7 +182,7 @@ final class NamesTest extends LabTest {
                         managers,
                         program,
                         RECORDS,
-                        "%.2f".formatted(Times.since(start).toNanos() / 1e6 / RECORDS));
+                        "%.2f".formatted(Durations.since(start).toNanos() / 1e6 / RECORDS));
                 assertEquals(
                         RECORDS,
                         printed.lines()

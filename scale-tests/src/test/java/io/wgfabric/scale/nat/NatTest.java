@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.netns.LabHost;
 import io.wgfabric.simulation.netns.Nat;
 import io.wgfabric.simulation.netns.Nat.Mapping;
@@ -51,11 +51,11 @@ final class NatTest extends LabTest {
     }
 
     /** Lets two peers join, and counts from their first answer until an event is over. The second one begins. */
-    private PingCount meet(String story, LabHost first, LabHost second, Runnable event) {
+    private PingStats meet(String story, LabHost first, LabHost second, Runnable event) {
         FabricNode one = fabric.addPeer(first);
         FabricNode two = fabric.addPeer(second);
-        Duration answered = second.awaitAnswer(one.v4());
-        PingCount count = two.startPing(one.v4()).during(event);
+        Duration answered = second.awaitPing(one.v4());
+        PingStats count = two.startPing(one.v4()).measureDuring(event);
         table.row(story, answered, isDirect(), count);
         assertEquals(!story.equals(RELAYED), isDirect(), "whether they are direct in the end");
         return count;
@@ -75,7 +75,7 @@ final class NatTest extends LabTest {
         return () -> {
             awaitDirect();
             disturbance.run();
-            Await.holds(STAYS, () -> !isDirect());
+            Await.poll(STAYS, () -> !isDirect());
             awaitDirect();
         };
     }
@@ -99,13 +99,13 @@ final class NatTest extends LabTest {
                 "switch to a direct path between NATs",
                 1,
                 meet("both behind NATs", site(INDEPENDENT), site(INDEPENDENT), this::awaitDirect)
-                        .longest());
+                        .longestOutage());
     }
 
     @Test
     @Tag("smoke")
     void twoPeersBehindSymmetricNatsAreRelayedWithoutALoss() {
-        Runnable stay = () -> assertFalse(Await.holds(STAYS, this::isDirect));
+        Runnable stay = () -> assertFalse(Await.poll(STAYS, this::isDirect));
         assertEquals(0, meet(RELAYED, site(DEPENDENT), site(DEPENDENT), stay).lost());
     }
 
@@ -116,7 +116,7 @@ final class NatTest extends LabTest {
                 "NAT reboot",
                 OUTAGE,
                 meet("a NAT reboots", site(INDEPENDENT), site(INDEPENDENT), reboot)
-                        .longest());
+                        .longestOutage());
     }
 
     @Test
@@ -126,13 +126,13 @@ final class NatTest extends LabTest {
         latencyTarget(
                 "address change",
                 OUTAGE,
-                meet("an address changes", site(null), moving, move).longest());
+                meet("an address changes", site(null), moving, move).longestOutage());
     }
 
     @Test
     void aDirectWayThatAppearsIsTaken() {
         Runnable change = () -> {
-            assertFalse(Await.holds(STAYS, this::isDirect));
+            assertFalse(Await.poll(STAYS, this::isDirect));
             nats.forEach(nat -> nat.reboot(INDEPENDENT));
             awaitDirect();
         };
@@ -140,7 +140,7 @@ final class NatTest extends LabTest {
                 "switch after the NAT type changes",
                 OUTAGE,
                 meet("NATs become direct", site(DEPENDENT), site(DEPENDENT), change)
-                        .longest());
+                        .longestOutage());
     }
 
     @Test
@@ -152,7 +152,7 @@ final class NatTest extends LabTest {
         latencyTarget(
                 "switch to a direct IPv6 path",
                 1,
-                meet("symmetric, with IPv6", one, other, this::awaitDirect).longest());
+                meet("symmetric, with IPv6", one, other, this::awaitDirect).longestOutage());
     }
 
     @Test
@@ -161,8 +161,8 @@ final class NatTest extends LabTest {
         FabricNode other = peer("other");
         Address printer = behind(router, "10.3.1.2");
         route(router, "10.3.1.0/24");
-        Duration answered = other.machine().awaitAnswer(printer);
-        PingCount count = other.startPing(printer).during(() -> fabric.rotateKeys(router));
+        Duration answered = other.machine().awaitPing(printer);
+        PingStats count = other.startPing(printer).measureDuring(() -> fabric.rotateKeys(router));
         table.row("a network behind a peer, whose keys rotate", answered, isDirect(), count);
         assertEquals(0, count.lost());
         approve(router, "none");

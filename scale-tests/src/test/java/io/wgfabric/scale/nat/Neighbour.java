@@ -1,6 +1,6 @@
 package io.wgfabric.scale.nat;
 
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -279,8 +279,8 @@ public enum Neighbour {
     /** Writes the scripts for a laboratory that is not in Java: {@code NAME}, and before it {@code NAME.server}. */
     public static void write(Path folder) {
         for (Neighbour each : values()) {
-            Trees.write(folder.resolve(each.name()), each.script);
-            Trees.write(folder.resolve(each.name() + ".server"), each.server);
+            TestFiles.write(folder.resolve(each.name()), each.script);
+            TestFiles.write(folder.resolve(each.name() + ".server"), each.server);
         }
     }
 

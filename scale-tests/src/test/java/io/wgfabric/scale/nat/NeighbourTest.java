@@ -12,9 +12,9 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
 import java.util.List;
@@ -78,7 +78,7 @@ final class NeighbourTest extends LabTest {
     @ParameterizedTest
     @MethodSource("neighbours")
     void nothingIsDownInSilence_andNothingOpen(Neighbour neighbour) {
-        neighbour.programs().forEach(program -> assertTrue(Shell.has(program), program + " is not installed"));
+        neighbour.programs().forEach(program -> assertTrue(Shell.isInstalled(program), program + " is not installed"));
         int number = fabric.peers().size();
         LabHost host = host("b" + number);
         neighbour.settings().forEach(settings -> List.of(host, server).forEach(each -> each.copySettings(settings)));
@@ -89,23 +89,23 @@ final class NeighbourTest extends LabTest {
         assertTrue(pass(node.v4(), second, printer), "before anything happens");
         countInClear(host, node);
         long before = inClear(host);
-        Flow direct = other.startPing(node.v4(), INTERVAL)
+        PingStream direct = other.startPing(node.v4(), INTERVAL)
                 .and(other.startPing(second, INTERVAL))
                 .and(node.startPing(other.v4(), INTERVAL));
-        Flow beyond = other.startPing(printer, INTERVAL);
+        PingStream beyond = other.startPing(printer, INTERVAL);
 
         String names = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
                 .formatted(host.disk(), host.address(), server.address(), web.address(), POOL);
         (neighbour.isOnTheLine() ? network.wire() : server).sh(names + neighbour.server());
         host.sh(names + neighbour.script());
-        Await.pass(Duration.ofSeconds(5));
+        Await.sleep(Duration.ofSeconds(5));
         boolean well = pass(node.v4(), second, printer) && hearManagers(List.of(node));
 
         String doctor = doctor(host);
         long clear = inClear(host) - before;
-        direct.awaitAnswers(10);
-        Duration silence = direct.stop().longest();
-        table.row(neighbour.title(), silence, beyond.stop().longest(), well ? "well" : "down", clear, doctor);
+        direct.awaitReplies(10);
+        Duration silence = direct.stop().longestOutage();
+        table.row(neighbour.title(), silence, beyond.stop().longestOutage(), well ? "well" : "down", clear, doctor);
         assertEquals(0, clear);
         latencyTarget("outage when " + neighbour + " starts", 2, silence);
         assertTrue(well || (neighbour.closes() && doctor.contains("firewall")), doctor);
@@ -116,8 +116,8 @@ final class NeighbourTest extends LabTest {
         FabricNode node = peer("original");
         FabricNode clone = fabric.createNode(Role.PEER, host("clone"));
         long before = inClear(node.host());
-        clone.host().sh("cp -a $1 $2", node.host().data(), clone.host().data());
-        Flow flow = other.startPing(node.v4(), INTERVAL);
+        clone.host().sh("cp -a $1 $2", node.host().dataDirectory(), clone.host().dataDirectory());
+        PingStream flow = other.startPing(node.v4(), INTERVAL);
         clone.restart();
         Duration told = await(
                 "both are told",
@@ -127,7 +127,7 @@ final class NeighbourTest extends LabTest {
                 "a cloned folder",
                 flow.stop(),
                 "-",
-                "told after " + Times.text(told),
+                "told after " + Durations.format(told),
                 inClear(node.host()) - before,
                 doctor(clone.host()));
         assertEquals(before, inClear(node.host()));
@@ -137,7 +137,7 @@ final class NeighbourTest extends LabTest {
     void aSecondNamespaceWithTheSameSocketsIsRefusedBeforeItsTokenIsUsed() {
         FabricNode second = fabric.createNode(Role.PEER, host("second"));
         second.host()
-                .wrap(Shell.words(
+                .setWrapper(Shell.args(
                         "sh",
                         "-c",
                         "mount --bind $0 /run/wireguard && exec \"$@\"",
@@ -147,10 +147,10 @@ final class NeighbourTest extends LabTest {
         if (network.kernelHasWireGuard()) {
             // The kernel backend has no sockets, so there is nothing to conflict with.
             second.awaitReady();
-            second.machine().awaitAnswer(other.v4());
+            second.machine().awaitPing(other.v4());
             return;
         }
-        assertEquals(1, second.machine().awaitEnd());
+        assertEquals(1, second.machine().awaitExit());
         assertEquals(
                 0, fabric.runCliJson("token", "show", token.id()).path("used").asInt());
         assertTrue(other.reaches(fabric.manager().v4()));
@@ -167,7 +167,7 @@ final class NeighbourTest extends LabTest {
 
     /** Waits for answers to echo requests and to TCP, since many firewalls let only the first pass. */
     private boolean pass(Address... targets) {
-        return Await.holds(
+        return Await.poll(
                 HEALING,
                 () -> other.reaches(targets)
                         && Stream.of(targets).allMatch(target -> other.host().isRefused(target, PORT)));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -88,7 +88,8 @@ final class PolicyTest extends LabTest {
         fabric.runCliJson(
                 "policy",
                 "set",
-                Trees.write(network.folder().resolve("policy.yaml"), POLICY).toString());
+                TestFiles.write(network.directory().resolve("policy.yaml"), POLICY)
+                        .toString());
         awaitRules();
     }
 

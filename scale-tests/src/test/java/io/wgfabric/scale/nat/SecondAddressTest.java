@@ -30,7 +30,7 @@ final class SecondAddressTest extends LabTest {
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
         FabricNode client = fabric.addPeer(guarded);
 
-        table.row("the first answer", client.machine().awaitAnswer(server.v4()));
+        table.row("the first answer", client.machine().awaitPing(server.v4()));
 
         assertTrue(client.isDirect(server), "they talk through a manager");
     }

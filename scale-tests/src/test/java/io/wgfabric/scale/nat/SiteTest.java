@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
 import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ final class SiteTest extends LabTest {
         super(1, "the router", "rounds", "silence: median", "worst", "packets lost at its return");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (FabricNode router : routers) {
-            Shell.require(
+            Shell.runChecked(
                     "sh",
                     "-c",
                     "ip -n $0 link add $1 up master switch type veth peer name lan netns $2",
@@ -46,7 +46,7 @@ final class SiteTest extends LabTest {
             router.runCli("peer", "offer", SITE);
             System.out.print(fabric.manager().runCli("node", "routes", router, "--approve", SITE, "--same-site"));
         }
-        client.machine().awaitAnswer(PRINTER);
+        client.machine().awaitPing(PRINTER);
     }
 
     private void rounds(String fault, int seconds, Consumer<FabricNode> fail, Consumer<FabricNode> mend) {
@@ -55,22 +55,22 @@ final class SiteTest extends LabTest {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode failing = routers.get(0);
             silences.add(client.startPing(PRINTER)
-                    .during(() -> {
+                    .measureDuring(() -> {
                         fail.accept(failing);
                         await("the other one carries", this::hasMoved);
                     })
-                    .longest());
+                    .longestOutage());
             lost += client.startPing(PRINTER)
-                    .during(() -> {
+                    .measureDuring(() -> {
                         mend.accept(failing);
-                        client.machine().awaitAnswer(failing.v4());
+                        client.machine().awaitPing(failing.v4());
                     })
                     .lost();
             assertTrue(hasMoved(), "the site went back");
             Collections.reverse(routers);
         }
-        table.row(fault, ROUNDS, Times.median(silences), Times.worst(silences), lost);
-        latencyTarget("failover when a subnet router " + fault, seconds, Times.worst(silences));
+        table.row(fault, ROUNDS, Durations.median(silences), Durations.max(silences), lost);
+        latencyTarget("failover when a subnet router " + fault, seconds, Durations.max(silences));
         assertEquals(0, lost);
     }
 

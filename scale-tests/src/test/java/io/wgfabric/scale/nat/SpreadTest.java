@@ -3,9 +3,9 @@ package io.wgfabric.scale.nat;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +43,7 @@ final class SpreadTest extends LabTest {
         fabric.awaitMesh().requireComplete();
         fabric.peers().forEach(peer -> {
             var unused =
-                    peer.host().spawn(Map.of(), events(peer), Shell.words("stdbuf", "-oL", "nft", "monitor", "rules"));
+                    peer.host().spawn(Map.of(), events(peer), Shell.args("stdbuf", "-oL", "nft", "monitor", "rules"));
         });
     }
 
@@ -58,9 +58,9 @@ final class SpreadTest extends LabTest {
         String policy = IntStream.range(0, rules)
                 .mapToObj(rule -> "{from: [\"node:p1\"], to: [\"*\"], ports: [tcp/%d]}".formatted(port + 100 * rule))
                 .collect(Collectors.joining(", ", "rules: [", "]"));
-        Path file = Trees.write(network.folder().resolve("policy.yaml"), policy);
+        Path file = TestFiles.write(network.directory().resolve("policy.yaml"), policy);
         Instant start = Instant.now();
-        Duration command = Times.of(() -> fabric.runCliJson("policy", "set", file.toString()));
+        Duration command = Durations.measure(() -> fabric.runCliJson("policy", "set", file.toString()));
         List<Duration> times = fabric.peers().stream()
                 .map(peer -> Duration.between(start, awaitRules(peer)))
                 .sorted()
@@ -70,7 +70,7 @@ final class SpreadTest extends LabTest {
     }
 
     private Instant awaitRules(FabricNode peer) {
-        Await.until(peer + " keeps to it", () -> Trees.read(events(peer), 0).contains(" " + port));
+        Await.until(peer + " keeps to it", () -> TestFiles.read(events(peer), 0).contains(" " + port));
         return Instant.ofEpochMilli(events(peer).toFile().lastModified());
     }
 }

@@ -26,6 +26,6 @@ final class TunnellessTest extends LabTest {
         FabricNode hidden = fabric.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
         hidden.launch(fabric.peerToken());
         hidden.awaitReady();
-        table.row(fabric.addPeer(fabric.peerToken(), List.of()).machine().awaitAnswer(hidden.v4()));
+        table.row(fabric.addPeer(fabric.peerToken(), List.of()).machine().awaitPing(hidden.v4()));
     }
 }

@@ -8,15 +8,15 @@ import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.KernelLimits;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.Machine;
-import io.wgfabric.simulation.machine.Network;
-import io.wgfabric.simulation.machine.Parallel;
+import io.wgfabric.simulation.machine.ParallelTasks;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.machine.TestNetwork;
 import io.wgfabric.simulation.netns.LabNetwork;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,7 +88,7 @@ public final class FabricCluster implements AutoCloseable {
         private ContainerPrivilege privilege = ContainerPrivilege.NET_ADMIN;
         private String tag = BuildVersion.text();
         private Consumer<String> progress = line -> {};
-        private Path logDirectory = Network.LOGS;
+        private Path logDirectory = TestNetwork.DEFAULT_LOG_DIRECTORY;
         private boolean routed;
         private boolean tunnels = true;
         Engine engine = Engine.DOCKER;
@@ -192,13 +192,13 @@ public final class FabricCluster implements AutoCloseable {
                     || (engine == Engine.PROCESS && peers > 0)) {
                 throw new IllegalStateException("this cannot run on " + engine + ": choose on(Engine.NETNS)");
             }
-            KernelLimits.tooLowFor(managers + peers).forEach(progress);
+            KernelLimits.warningsFor(managers + peers).forEach(progress);
             LabNetwork.Layout topology =
                     routed ? LabNetwork.Layout.ROUTED : LabNetwork.Layout.forHosts(managers + peers);
-            Network network = switch (engine) {
+            TestNetwork network = switch (engine) {
                 case DOCKER -> ContainerNetwork.open(tag, privilege, logDirectory, progress);
                 case NETNS -> LabNetwork.open(topology, logDirectory, progress);
-                case PROCESS -> Network.loopback(logDirectory);
+                case PROCESS -> TestNetwork.loopback(logDirectory);
             };
             if (tunnels && network instanceof LabNetwork namespaceNetwork) {
                 progress.accept("nodes use " + namespaceNetwork.provideWireGuard(progress));
@@ -226,13 +226,13 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     private final Builder config;
-    private final Network network;
+    private final TestNetwork network;
     private final List<FabricNode> nodes = new CopyOnWriteArrayList<>();
     private final Map<Role, Integer> nodeCounts = new ConcurrentHashMap<>();
     private @Nullable JoinToken peerToken;
     private @Nullable RestClient restClient;
 
-    private FabricCluster(Builder config, Network network) {
+    private FabricCluster(Builder config, TestNetwork network) {
         this.config = config;
         this.network = network;
     }
@@ -306,7 +306,7 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Applies a function to all running nodes in parallel and returns the results in node order. */
     public <R> Map<FabricNode, R> mapNodes(Function<FabricNode, R> function) {
-        return Parallel.map(runningNodes(), function);
+        return ParallelTasks.map(runningNodes(), function);
     }
 
     /** Creates a node on a new machine without starting it. Nodes are named {@code m1}, {@code p1} and so on. */
@@ -316,7 +316,7 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Creates a node on the given machine without starting it. The node has the same name as the machine. */
-    public FabricNode createNode(Role role, Machine machine) {
+    public FabricNode createNode(Role role, TestMachine machine) {
         FabricNode node = new FabricNode(machine, role == Role.MGMT, config);
         nodes.add(node);
         nodes.sort(Comparator.comparing((FabricNode candidate) -> !candidate.isManager())
@@ -328,7 +328,7 @@ public final class FabricCluster implements AutoCloseable {
         List<Address> addresses = Stream.generate(() -> createNode(Role.MGMT).address())
                 .limit(config.managers)
                 .toList();
-        nodes.forEach(node -> node.local().install(embeddedApp.command(node.local(), addresses)));
+        nodes.forEach(node -> node.local().setCommand(embeddedApp.command(node.local(), addresses)));
         restart(nodes);
     }
 
@@ -348,9 +348,9 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Adds a peer on the given machine and waits until it can ping a manager. */
-    public FabricNode addPeer(Machine machine) {
+    public FabricNode addPeer(TestMachine machine) {
         FabricNode peer = start(createNode(Role.PEER, machine), peerToken(), List.of());
-        machine.awaitAnswer(manager().v4());
+        machine.awaitPing(manager().v4());
         return peer;
     }
 
@@ -385,8 +385,8 @@ public final class FabricCluster implements AutoCloseable {
         // much time waiting.
         int parallelism = Runtime.getRuntime().availableProcessors() * (config.engine == Engine.DOCKER ? 2 : 1);
         List<Integer> indexes = IntStream.range(0, count).boxed().toList();
-        return List.copyOf(
-                Parallel.map(indexes, parallelism, number -> addPeer(token)).values());
+        return List.copyOf(ParallelTasks.map(indexes, parallelism, number -> addPeer(token))
+                .values());
     }
 
     private FabricNode start(FabricNode node, @Nullable JoinToken token, List<Address> pingTargets) {
@@ -413,7 +413,7 @@ public final class FabricCluster implements AutoCloseable {
     /** Removes a node from the cluster and waits for its process to exit. */
     public void remove(FabricNode node) {
         runCliJson("node", "remove", node.name(), "--keep-token");
-        node.machine().awaitEnd();
+        node.machine().awaitExit();
         nodes.remove(node);
     }
 
@@ -432,7 +432,7 @@ public final class FabricCluster implements AutoCloseable {
      * @param options additional options for {@code fabric token create}
      */
     public JoinToken createToken(Role role, int uses, String... options) {
-        List<String> command = Shell.words(
+        List<String> command = Shell.args(
                 "token",
                 "create",
                 "--role",
@@ -456,7 +456,7 @@ public final class FabricCluster implements AutoCloseable {
             try {
                 return (target.isRunning() ? target : manager()).runCliJson(arguments);
             } catch (LabException e) {
-                if (Times.since(start).compareTo(TIMEOUT) > 0
+                if (Durations.since(start).compareTo(TIMEOUT) > 0
                         || managers().stream().noneMatch(FabricNode::isRunning)) {
                     throw e;
                 }
@@ -471,9 +471,9 @@ public final class FabricCluster implements AutoCloseable {
     public synchronized RestClient restClient() {
         if (restClient == null) {
             LocalMachine first = node("m1").local();
-            Path credentialFile = Trees.write(
-                    network.folder().resolve("operator.json"),
-                    Trees.read(first.seen(first.data().resolve("operator.json")), 0));
+            Path credentialFile = TestFiles.write(
+                    network.directory().resolve("operator.json"),
+                    TestFiles.read(first.hostPath(first.dataDirectory().resolve("operator.json")), 0));
             restClient = new RestClient(
                     (LocalMachine) network.add("client", Role.MGMT, MAX_NODES), credentialFile, this::managers);
         }
@@ -488,8 +488,8 @@ public final class FabricCluster implements AutoCloseable {
     /** Returns an in-process client with the initial admin's credential, for managers that run as plain processes. */
     public ControlClient adminClient() {
         try {
-            ControlClient client =
-                    ManagerClients.forOperator(node("m1").local().data().resolve("operator.json"));
+            ControlClient client = ManagerClients.forOperator(
+                    node("m1").local().dataDirectory().resolve("operator.json"));
             client.setManagers(apiAddresses());
             return client;
         } catch (IOException e) {
@@ -530,8 +530,8 @@ public final class FabricCluster implements AutoCloseable {
     /** Waits until every manager is a voter and reports the same state, then returns the revision and digest. */
     public String awaitConsistentState() {
         return Await.value("all managers hold the same state", () -> {
-            Set<String> states =
-                    new HashSet<>(Parallel.map(managers(), this::stateSummary).values());
+            Set<String> states = new HashSet<>(
+                    ParallelTasks.map(managers(), this::stateSummary).values());
             return states.size() == 1
                     ? states.stream().filter(state -> !state.isEmpty()).findAny()
                     : Optional.empty();
@@ -556,12 +556,12 @@ public final class FabricCluster implements AutoCloseable {
 
     /** Returns the directory that contains the node logs. Container logs are written only by {@link #close}. */
     public Path logDirectory() {
-        return network.logs();
+        return network.logDirectory();
     }
 
     /** Returns the resources of this cluster that still exist. The list should be empty after {@link #close}. */
     public List<String> leakedResources() {
-        return network.leftovers();
+        return network.leakedResources();
     }
 
     /** Stops and removes the cluster, including any node that another thread is still adding. */

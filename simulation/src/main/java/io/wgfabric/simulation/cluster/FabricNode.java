@@ -4,13 +4,13 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.manager.server.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.Machine;
-import io.wgfabric.simulation.machine.ProcessUse;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.ProcessUsage;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.LabHost;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,7 +36,7 @@ public final class FabricNode {
     private static final Pattern READY_PATTERN =
             Pattern.compile("is up\\.|has joined cluster|serves again|Joined cluster|starts again");
 
-    private final Machine machine;
+    private final TestMachine machine;
     private final boolean manager;
     private final FabricCluster.Builder config;
     private volatile String name;
@@ -45,13 +45,13 @@ public final class FabricNode {
     private volatile Instant startTime = Instant.EPOCH;
     private volatile String timingsFile = "";
 
-    FabricNode(Machine machine, boolean manager, FabricCluster.Builder config) {
+    FabricNode(TestMachine machine, boolean manager, FabricCluster.Builder config) {
         this.machine = machine;
         this.manager = manager;
         this.config = config;
         name = machine.name();
         if (machine instanceof LocalMachine local && !isEmbedded()) {
-            local.install(
+            local.setCommand(
                     config.launcher == null
                             ? JvmCommands.fabric(config.jvmOptions)
                             : JvmCommands.launcher(config.launcher.toString(), List.of()));
@@ -67,7 +67,7 @@ public final class FabricNode {
         return manager;
     }
 
-    public Machine machine() {
+    public TestMachine machine() {
         return machine;
     }
 
@@ -100,17 +100,17 @@ public final class FabricNode {
     public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {
-            arguments.addAll(Shell.words("--advertise", address()));
+            arguments.addAll(Shell.args("--advertise", address()));
         }
         if (manager && config.engine == FabricCluster.Engine.PROCESS) {
-            arguments.addAll(Shell.words("--bind", address()));
+            arguments.addAll(Shell.args("--bind", address()));
         }
         if (manager && !config.hasTunnels()) {
             arguments.add("--no-tunnel");
         }
         Map<String, String> environment = token == null ? Map.of() : Map.of("FABRIC_TOKEN", token.text());
         machine.start(
-                environment, Shell.words(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
+                environment, Shell.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
         startTime = Instant.now();
     }
 
@@ -127,7 +127,7 @@ public final class FabricNode {
      * quorum.
      */
     public void relaunch(String... options) {
-        machine.start(Map.of(), Shell.words(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
+        machine.start(Map.of(), Shell.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
     /** Restarts the node after {@link #kill} and waits until it is ready. */
@@ -143,8 +143,8 @@ public final class FabricNode {
      */
     public void awaitReady() {
         Pattern readyPattern = isEmbedded() ? config.readyPattern : READY_PATTERN;
-        boolean inTime = Await.holds(
-                Await.LIMIT,
+        boolean inTime = Await.poll(
+                Await.DEFAULT_TIMEOUT,
                 () -> !isRunning()
                         || (readyPattern.matcher(machine.output()).find()
                                 && (isEmbedded()
@@ -159,8 +159,8 @@ public final class FabricNode {
 
     /** Deletes the node's data directory. The next node launched on this machine gets a different name. */
     public synchronized void wipe() {
-        local().note("the disk is empty now");
-        Trees.delete(local().data());
+        local().logEvent("the disk is empty now");
+        TestFiles.deleteRecursively(local().dataDirectory());
         name = machine.name() + "-" + ++incarnation;
         addresses = List.of();
     }
@@ -178,10 +178,10 @@ public final class FabricNode {
      * @throws LabException if the command fails
      */
     public String runCli(Object... arguments) {
-        Shell.Result result = machine.runProgram(Shell.words(arguments));
+        Shell.Result result = machine.runProgram(Shell.args(arguments));
         if (!result.ok()) {
             throw new LabException(
-                    "'fabric " + Shell.words(arguments).get(0) + "' on " + this + " failed: " + result.reason());
+                    "'fabric " + Shell.args(arguments).get(0) + "' on " + this + " failed: " + result.reason());
         }
         return result.out();
     }
@@ -246,12 +246,12 @@ public final class FabricNode {
     }
 
     /** Starts pinging the target continuously. */
-    public Flow startPing(Address target, Duration interval) {
-        return new Flow(machine, target, interval);
+    public PingStream startPing(Address target, Duration interval) {
+        return new PingStream(machine, target, interval);
     }
 
-    public Flow startPing(Address target) {
-        return startPing(target, Flow.INTERVAL);
+    public PingStream startPing(Address target) {
+        return startPing(target, PingStream.DEFAULT_INTERVAL);
     }
 
     void startJoinTimer(List<Address> targets) {
@@ -264,7 +264,8 @@ public final class FabricNode {
 
     /** Returns this peer's join timings, waiting until every pinged node has replied. */
     public JoinTimings joinTimings() {
-        return Await.value(this + " has joined, with an answer", () -> JoinTimings.parse(machine.read(timingsFile)));
+        return Await.value(
+                this + " has joined, with an answer", () -> JoinTimings.parse(machine.readFile(timingsFile)));
     }
 
     /** Returns the time at which the node was launched as a new node. */
@@ -273,8 +274,8 @@ public final class FabricNode {
     }
 
     /** Returns the resource usage of the node's processes, including {@code java} and {@code wireguard-go}. */
-    public List<ProcessUse> processUsage() {
-        return ProcessUse.on(machine);
+    public List<ProcessUsage> processUsage() {
+        return ProcessUsage.collect(machine);
     }
 
     // The remaining methods delegate to the machine; see there for documentation.
@@ -284,7 +285,7 @@ public final class FabricNode {
     }
 
     public Shell.Result runChecked(String... command) {
-        return machine.require(command);
+        return machine.runChecked(command);
     }
 
     public Set<Address> unreachable(Collection<Address> targets) {
@@ -300,7 +301,7 @@ public final class FabricNode {
     }
 
     public void setCpuWeight(int weight) {
-        machine.favour(weight);
+        machine.setCpuWeight(weight);
     }
 
     public void kill() {
@@ -316,11 +317,11 @@ public final class FabricNode {
     }
 
     public void disconnect() {
-        machine.cut();
+        machine.disconnect();
     }
 
     public void reconnect() {
-        machine.heal();
+        machine.reconnect();
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Machine;
 import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestMachine;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -75,9 +75,9 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
     }
 
     /** Starts the timing script in a new session and returns the path of its output file, for {@link #parse}. */
-    static String startRecording(Machine machine, Collection<Address> targets) {
-        String file = machine.newFile();
-        machine.run(Shell.words("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
+    static String startRecording(TestMachine machine, Collection<Address> targets) {
+        String file = machine.newTempPath();
+        machine.run(Shell.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
         return file;
     }
 

@@ -5,7 +5,7 @@ import io.wgfabric.simulation.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,7 +75,7 @@ public final class JvmCommands {
                         "-XX:+UnlockDiagnosticVMOptions",
                         "-XX:ArchiveRelocationMode=0");
         List<String> logOptions = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
-        return Shell.words(
+        return Shell.args(
                 JAVA,
                 cdsOptions,
                 logOptions,
@@ -83,7 +83,7 @@ public final class JvmCommands {
                 "-cp",
                 jarClassPath + ":" + DIRECTORIES,
                 mainClass.getName(),
-                Shell.words(arguments));
+                Shell.args(arguments));
     }
 
     /**
@@ -173,13 +173,13 @@ public final class JvmCommands {
     }
 
     private static void dumpArchive(Path file) {
-        Path directory = Trees.temporary(file.resolveSibling("archiving"), "classes-");
+        Path directory = TestFiles.createTempDirectory(file.resolveSibling("archiving"), "classes-");
         Path classList = directory.resolve("classes.list");
         Path tempFile = directory.resolve("classes.jsa");
         try {
             runChecked(
-                    forMainClass(Shell.words(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
-            runChecked(Shell.words(
+                    forMainClass(Shell.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            runChecked(Shell.args(
                     JAVA,
                     "-Xshare:dump",
                     "-XX:SharedClassListFile=" + classList,
@@ -190,12 +190,12 @@ public final class JvmCommands {
         } catch (IOException e) {
             throw new LabException("no archive of classes could be kept: " + e.getMessage(), e);
         } finally {
-            Trees.delete(directory);
+            TestFiles.deleteRecursively(directory);
         }
     }
 
     private static void runChecked(List<String> command) {
-        Shell.Result result = Shell.run(Await.LIMIT, Map.of(), command);
+        Shell.Result result = Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
         if (!result.ok()) {
             throw new LabException("no archive of classes could be made: " + result.reason());
         }

@@ -2,9 +2,9 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Parallel;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.ParallelTasks;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -34,8 +34,8 @@ public record MeshReachability(
     static MeshReachability await(List<FabricNode> nodes, Duration timeout) {
         long start = System.nanoTime();
         Map<String, List<Address>> addresses = new LinkedHashMap<>();
-        Await.holds(timeout, () -> {
-            Parallel.map(nodes, FabricNode::overlayAddresses)
+        Await.poll(timeout, () -> {
+            ParallelTasks.map(nodes, FabricNode::overlayAddresses)
                     .forEach((node, nodeAddresses) -> addresses.put(node.name(), nodeAddresses));
             return addresses.values().stream().noneMatch(MeshReachability::lacksAddressFamily);
         });
@@ -43,9 +43,9 @@ public record MeshReachability(
                 addresses.values().stream().flatMap(List::stream).collect(Collectors.toSet());
         Map<FabricNode, Set<Address>> pending = new HashMap<>();
         nodes.forEach(node -> pending.put(node, allAddresses));
-        Await.holds(timeout.minus(Times.since(start)), () -> {
-            pending.putAll(
-                    Parallel.map(pending.keySet(), node -> node.unreachable(pending.getOrDefault(node, allAddresses))));
+        Await.poll(timeout.minus(Durations.since(start)), () -> {
+            pending.putAll(ParallelTasks.map(
+                    pending.keySet(), node -> node.unreachable(pending.getOrDefault(node, allAddresses))));
             pending.values().removeIf(Set::isEmpty);
             return pending.isEmpty();
         });
@@ -56,7 +56,7 @@ public record MeshReachability(
             }
         });
         pending.forEach((node, targets) -> unreachable.put(node.name(), targets));
-        return new MeshReachability(addresses, Times.since(start), unreachable);
+        return new MeshReachability(addresses, Durations.since(start), unreachable);
     }
 
     private static boolean lacksAddressFamily(List<Address> nodeAddresses) {
@@ -106,7 +106,7 @@ public record MeshReachability(
 
     @Override
     public String toString() {
-        return pairs() + " directed pairs, IPv4 and IPv6, in " + Times.text(elapsed)
+        return pairs() + " directed pairs, IPv4 and IPv6, in " + Durations.format(elapsed)
                 + (isComplete() ? "" : "; without answers: " + unreachable);
     }
 }

@@ -83,7 +83,7 @@ public final class RestClient {
         if (machine instanceof LabHost host) {
             Links.giveUpSoon(host);
         }
-        Process proxy = machine.converse(JvmCommands.forMainClass(RestProxy.class, credentialFile));
+        Process proxy = machine.spawnPiped(JvmCommands.forMainClass(RestProxy.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);
         Thread reader = new Thread(() -> readResponses(proxy), "rest-replies");
         reader.setDaemon(true);
@@ -136,7 +136,7 @@ public final class RestClient {
     /** Sends a GET request to one manager and returns the body, or empty unless the status is 200. */
     public Optional<JsonNode> get(FabricNode manager, String path) {
         return Optional.of(manager)
-                .filter(node -> node.local().isAwake())
+                .filter(node -> node.local().isActive())
                 .map(node -> send(node, "GET", path, "-", null))
                 .filter(response -> response.status() == 200)
                 .map(response -> parseJson(response.body()));

@@ -11,8 +11,8 @@ import com.github.dockerjava.api.model.HostConfig;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Machine;
 import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestMachine;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ import org.testcontainers.utility.DockerImageName;
  * A test machine backed by a Docker container. Killing the image's main process also terminates all other processes in
  * the container.
  */
-final class ContainerMachine extends Machine {
+final class ContainerMachine extends TestMachine {
     /** Docker's default CPU shares for a container. */
     private static final int CPU_SHARES = 1024;
 
@@ -160,13 +160,13 @@ final class ContainerMachine extends Machine {
     }
 
     @Override
-    public String read(String file) {
+    public String readFile(String file) {
         return run("cat", file).out();
     }
 
     @Override
     public Shell.Result runProgram(List<String> arguments) {
-        return exec("fabric", Shell.words("fabric", arguments));
+        return exec("fabric", Shell.args("fabric", arguments));
     }
 
     /** Runs a command in the persistent shell, or with {@code docker exec} if the shell is busy. */
@@ -181,7 +181,7 @@ final class ContainerMachine extends Machine {
                 current = PersistentShell.open(DockerEngine.client(), container.getContainerId());
                 shell = current;
             }
-            return current.run(command).get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return current.run(command).get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             closeShell();
             throw timeoutException(command);
@@ -210,7 +210,8 @@ final class ContainerMachine extends Machine {
     }
 
     private LabException timeoutException(List<String> command) {
-        return new LabException("'" + command.get(0) + "' on " + this + " did not end in " + LIMIT.toSeconds() + " s");
+        return new LabException(
+                "'" + command.get(0) + "' on " + this + " did not end in " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
     /**
@@ -235,7 +236,7 @@ final class ContainerMachine extends Machine {
             if (!DockerEngine.client()
                     .execStartCmd(execId)
                     .exec(frames)
-                    .awaitCompletion(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+                    .awaitCompletion(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw timeoutException(command);
             }
             Long status = DockerEngine.client().inspectExecCmd(execId).exec().getExitCodeLong();
@@ -276,21 +277,21 @@ final class ContainerMachine extends Machine {
     public void kill() {
         closeShell();
         DockerEngine.client().killContainerCmd(container.getContainerId()).exec();
-        awaitEnd();
+        awaitExit();
     }
 
     @Override
-    public void cut() {
+    public void disconnect() {
         underlay.disconnect(container.getContainerId());
     }
 
     @Override
-    public void heal() {
+    public void reconnect() {
         underlay.connect(container.getContainerId(), address);
     }
 
     @Override
-    public void favour(int weight) {
+    public void setCpuWeight(int weight) {
         DockerEngine.client()
                 .updateContainerCmd(container.getContainerId())
                 .withCpuShares(weight * CPU_SHARES)

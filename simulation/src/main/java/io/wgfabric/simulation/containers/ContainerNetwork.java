@@ -2,11 +2,11 @@ package io.wgfabric.simulation.containers;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Machine;
-import io.wgfabric.simulation.machine.Network;
-import io.wgfabric.simulation.machine.Parallel;
+import io.wgfabric.simulation.machine.ParallelTasks;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestMachine;
+import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.opentest4j.TestAbortedException;
  * A test network of Docker containers on this host. It requires the images built by {@code deploy/images/build}.
  * Containers left behind by a killed process are removed on the next run.
  */
-public final class ContainerNetwork extends Network {
+public final class ContainerNetwork extends TestNetwork {
     private static final AtomicInteger COUNTER = new AtomicInteger();
 
     private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
@@ -32,7 +32,7 @@ public final class ContainerNetwork extends Network {
         super(logDirectory);
         this.tag = tag;
         this.privileged = privileged;
-        closeAtExit();
+        closeOnShutdown();
     }
 
     /**
@@ -41,7 +41,8 @@ public final class ContainerNetwork extends Network {
      * @param progress receives messages about cleanup and privilege fallback
      * @throws LabException if Docker is unavailable or an image is missing
      */
-    public static Network open(String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
+    public static TestNetwork open(
+            String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
         unavailableReason(tag).ifPresent(reason -> {
             throw new LabException(reason);
         });
@@ -91,7 +92,7 @@ public final class ContainerNetwork extends Network {
     }
 
     @Override
-    public synchronized Machine add(String name, Role role, int number) {
+    public synchronized TestMachine add(String name, Role role, int number) {
         requireOpen();
         ContainerMachine machine = new ContainerMachine(this, name, role, address(underlay.subnet(), role, number));
         machines.add(machine);
@@ -100,14 +101,15 @@ public final class ContainerNetwork extends Network {
 
     @Override
     protected void removeMachines() {
-        Parallel.map(machines, machine -> Trees.write(logs().resolve(machine + ".log"), machine.remove()));
+        ParallelTasks.map(
+                machines, machine -> TestFiles.write(logDirectory().resolve(machine + ".log"), machine.remove()));
         // Another thread may have been starting a container concurrently.
         DockerEngine.removeContainers(id);
         underlay.close();
     }
 
     @Override
-    public List<String> leftovers() {
-        return Shell.words(DockerEngine.resourceNames(id), super.leftovers());
+    public List<String> leakedResources() {
+        return Shell.args(DockerEngine.resourceNames(id), super.leakedResources());
     }
 }

@@ -48,16 +48,16 @@ final class KeyLeakCheck {
         int processes = 0;
         int ownKeysFound = 0;
         for (FabricNode node : nodes) {
-            Set<String> keyOwners = new TreeSet<>(scanner.scanFiles(node.host().data()));
+            Set<String> keyOwners = new TreeSet<>(scanner.scanFiles(node.host().dataDirectory()));
             ownKeysFound += keyOwners.contains(node.name()) ? 1 : 0;
-            keyOwners.addAll(scanner.scanFiles(node.host().log()));
+            keyOwners.addAll(scanner.scanFiles(node.host().logFile()));
             for (ProcessHandle process : node.host().processes()) {
                 try {
                     keyOwners.addAll(scanner.scanMemory(process.pid()));
                     processes++;
                 } catch (IOException e) {
                     // A short-lived subprocess of the agent may have exited.
-                    if (!Await.holds(Duration.ofSeconds(1), () -> !process.isAlive())) {
+                    if (!Await.poll(Duration.ofSeconds(1), () -> !process.isAlive())) {
                         throw e;
                     }
                 }
@@ -81,7 +81,7 @@ final class KeyLeakCheck {
 
     private static List<byte[]> privateKeys(FabricNode node) throws IOException {
         Path file;
-        try (Stream<Path> files = Files.walk(node.host().data())) {
+        try (Stream<Path> files = Files.walk(node.host().dataDirectory())) {
             file = files.filter(path -> path.endsWith(KEY_FILE))
                     .findFirst()
                     .orElseThrow(() -> new LabException(node + " has no " + KEY_FILE));

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.lab;
 
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.Durations;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
@@ -75,7 +75,7 @@ final class LabConsole {
                 "  %c      %s  %.1f s  %s",
                 spinner,
                 title,
-                Times.since(stepStartNanos).toMillis() / 1000.0,
+                Durations.since(stepStartNanos).toMillis() / 1000.0,
                 activity);
         out.print(ERASE_LINE + text.substring(0, Math.min(STATUS_LINE_WIDTH, text.length())));
         out.flush();
@@ -100,7 +100,13 @@ final class LabConsole {
     synchronized void endStep(StepStatus status, Duration elapsed, String detail) {
         String step = title == null ? "" : title;
         title = null;
-        print(String.format(Locale.ROOT, "  %s %-38s %9s  %s", formatStatus(status), step, Times.text(elapsed), detail)
+        print(String.format(
+                        Locale.ROOT,
+                        "  %s %-38s %9s  %s",
+                        formatStatus(status),
+                        step,
+                        Durations.format(elapsed),
+                        detail)
                 .stripTrailing());
     }
 

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.javalin.cli.TextTable;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Times;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,10 +55,10 @@ final class LabReport {
             String detail = action.get();
             console.endStep(
                     failureCount() == failuresBefore ? LabConsole.StepStatus.OK : LabConsole.StepStatus.FAILED,
-                    Times.since(start),
+                    Durations.since(start),
                     detail);
         } catch (LabException e) {
-            console.endStep(LabConsole.StepStatus.FAILED, Times.since(start), check(title, false, e.line()));
+            console.endStep(LabConsole.StepStatus.FAILED, Durations.since(start), check(title, false, e.message()));
             throw e;
         }
     }
@@ -87,7 +87,7 @@ final class LabReport {
                     node.manager() ? "manager" : "peer",
                     node.address(true),
                     node.address(false),
-                    node.joinTime().map(Times::text).orElse("-"),
+                    node.joinTime().map(Durations::format).orElse("-"),
                     node.state());
         }
         return table.toString().lines().toList();
@@ -105,6 +105,6 @@ final class LabReport {
         String summary = failures == 0
                 ? "All " + checks().size() + " checks passed in "
                 : failures + " of " + checks().size() + " checks FAILED in ";
-        console.println(console.colorResult(failures == 0, summary + Times.text(elapsed)));
+        console.println(console.colorResult(failures == 0, summary + Durations.format(elapsed)));
     }
 }

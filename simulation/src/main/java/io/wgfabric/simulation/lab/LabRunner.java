@@ -4,10 +4,10 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.cluster.NodeStartupException;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Times;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ final class LabRunner {
         FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
                 .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
                 .withJvmOptions(List.of("-XX:TieredStopAtLevel=1"))
-                .withLogDirectory(Trees.TEMPORARY)
+                .withLogDirectory(TestFiles.TEMP_DIRECTORY)
                 .withProgressListener(this::showProgress)
                 .startEmpty();
         running = true;
@@ -60,7 +60,7 @@ final class LabRunner {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
         runScenarios(fabric);
         if (options.keep()) {
-            report.print(console, rows, Times.since(start));
+            report.print(console, rows, Durations.since(start));
             keepRunning(fabric);
         }
         report.runStep(console, "clean-up", () -> {
@@ -69,12 +69,12 @@ final class LabRunner {
                     "nothing is left behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
         });
         running = false;
-        report.print(console, rows, Times.since(start));
+        report.print(console, rows, Durations.since(start));
         if (report.failureCount() > 0) {
             console.println("The logs of all nodes stay in " + fabric.logDirectory());
             return 1;
         }
-        Trees.delete(fabric.logDirectory());
+        TestFiles.deleteRecursively(fabric.logDirectory());
         return 0;
     }
 
@@ -112,7 +112,7 @@ final class LabRunner {
             rows.addAll(scenarios.nodeRows());
         } catch (LabException e) {
             if (report.failureCount() == 0) {
-                report.check("the story comes to its end", false, e.line());
+                report.check("the story comes to its end", false, e.message());
             }
             if (e instanceof NodeStartupException failure) {
                 failure.node()
@@ -133,7 +133,7 @@ final class LabRunner {
         } else {
             String nsenter = "  nsenter -t " + manager.machine().pid() + " -n -m ";
             console.println(nsenter + System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric") + " status --data "
-                    + manager.host().data());
+                    + manager.host().dataDirectory());
             console.println(nsenter + "wg show");
         }
         new Semaphore(0).acquireUninterruptibly();
@@ -145,7 +145,7 @@ final class LabRunner {
             console.mute();
             console.printUnmuted("fabric lab: interrupted, removing the lab");
             fabric.close();
-            Trees.delete(fabric.logDirectory());
+            TestFiles.deleteRecursively(fabric.logDirectory());
             console.printUnmuted("fabric lab: " + cleanupSummary(fabric));
         }
     }

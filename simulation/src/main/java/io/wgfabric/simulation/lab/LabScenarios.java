@@ -6,11 +6,11 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.cluster.NodeStartupException;
-import io.wgfabric.simulation.machine.Flow;
+import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Machine;
-import io.wgfabric.simulation.machine.PingCount;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.LabHost;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -93,7 +93,7 @@ public final class LabScenarios {
                     "3 managers join, one after another",
                     () -> Stream.generate(() -> addManager(token(Role.MGMT)))
                             .limit(managers - 1)
-                            .map(node -> node + " " + Times.text(joinTimes.getOrDefault(node, Duration.ZERO)))
+                            .map(node -> node + " " + Durations.format(joinTimes.getOrDefault(node, Duration.ZERO)))
                             .collect(Collectors.joining(", ")));
         }
         step("4 peers join", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
@@ -115,23 +115,23 @@ public final class LabScenarios {
     private FabricNode addManager(@Nullable JoinToken token) {
         long start = System.nanoTime();
         FabricNode manager = fabric.addManager(token);
-        joinTimes.put(manager, Times.since(start));
+        joinTimes.put(manager, Durations.since(start));
         return manager;
     }
 
     private String recordJoinTimes(List<FabricNode> peers) {
         peers.forEach(peer -> joinTimes.put(peer, peer.joinTimings().firstPing()));
         List<Duration> times = peers.stream().map(joinTimes::get).toList();
-        return "start to first ping: median " + Times.text(Times.median(times)) + ", worst "
-                + Times.text(Times.worst(times));
+        return "start to first ping: median " + Durations.format(Durations.median(times)) + ", worst "
+                + Durations.format(Durations.max(times));
     }
 
     /** Kills the leader while traffic is flowing, joins another peer, and restarts the killed manager. */
     public void failover() {
         FabricNode leader = fabric.leader();
         boolean keepsQuorum = fabric.managers().size() >= MIN_FAULT_TOLERANT_MANAGERS;
-        PingCount pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
-                .during(() -> {
+        PingStats pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
+                .measureDuring(() -> {
                     step("5 kill -9 of the leader, under traffic", () -> {
                         leader.kill();
                         killedLeader = leader;
@@ -148,7 +148,7 @@ public final class LabScenarios {
                         "tunnels across the kill of the leader", pingStats.lost() == 0, pingStats.toString()));
         step(
                 "  the killed manager comes back",
-                () -> leader + " serves again after " + Times.text(Times.of(leader::restart)));
+                () -> leader + " serves again after " + Durations.format(Durations.measure(leader::restart)));
         if (!keepsQuorum) {
             joinAfterFailover();
         }
@@ -160,9 +160,9 @@ public final class LabScenarios {
 
     private void joinAfterFailover() {
         step("  a new token", () -> {
-            Duration elapsed = Times.of(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
+            Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
             return report.check(
-                    "a manager decides after the kill", true, Times.text(elapsed) + " at " + fabric.manager());
+                    "a manager decides after the kill", true, Durations.format(elapsed) + " at " + fabric.manager());
         });
         step(
                 "  another peer joins",
@@ -191,7 +191,8 @@ public final class LabScenarios {
         FabricNode peer = fabric.peers().get(0);
         step("6 key rotation of " + peer + ", under traffic", () -> {
             Set<String> oldKeys = fabric.publicKeys(peer);
-            PingCount pingStats = startTraffic(peer, fabric.peers().get(1)).during(() -> fabric.rotateKeys(peer));
+            PingStats pingStats =
+                    startTraffic(peer, fabric.peers().get(1)).measureDuring(() -> fabric.rotateKeys(peer));
             String interfaceKeys =
                     peer.runChecked("wg", "show", "all", "public-key").out();
             boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
@@ -240,17 +241,17 @@ public final class LabScenarios {
         try {
             return report.check(name, false, fabric.addPeer(token, List.of()) + " was admitted");
         } catch (NodeStartupException e) {
-            Machine machine = e.node().machine();
+            TestMachine machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof LabHost host) {
                 report.check(
                         "the refused machine keeps nothing",
-                        host.interfaces().size() == 2 && !Files.exists(host.data()),
+                        host.interfaces().size() == 2 && !Files.exists(host.dataDirectory()),
                         "interfaces and folder of " + host);
             }
             return report.check(
                     name,
-                    machine.awaitEnd() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason),
+                    machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason),
                     output);
         }
     }
@@ -286,7 +287,7 @@ public final class LabScenarios {
      * Starts pings in both directions. Raises the CPU weight of both nodes so that delays reflect the overlay rather
      * than an overloaded host.
      */
-    public static Flow startTraffic(FabricNode first, FabricNode second) {
+    public static PingStream startTraffic(FabricNode first, FabricNode second) {
         first.setCpuWeight(CPU_WEIGHT);
         second.setCpuWeight(CPU_WEIGHT);
         return first.startPing(second.v4()).and(second.startPing(first.v4()));

@@ -8,59 +8,62 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for conditions. It looks less often the longer it waits, so a time is measured up to a twentieth too long. */
+/**
+ * Polls until a condition is true. The poll interval grows with the elapsed time, so a measured wait can be up to 5%
+ * too long.
+ */
 public final class Await {
-    /** The longest wait, where a caller names none. */
-    public static final Duration LIMIT = Duration.ofMinutes(3);
+    /** The timeout used when the caller does not specify one. */
+    public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(3);
 
-    private static final long SHORTEST_PAUSE_NANOS = 2_000_000;
-    private static final long LONGEST_PAUSE_NANOS = 250_000_000;
+    private static final long MIN_POLL_NANOS = 2_000_000;
+    private static final long MAX_POLL_NANOS = 250_000_000;
 
     private Await() {}
 
-    /** Returns whether the condition comes to hold within the limit. */
-    public static boolean holds(Duration limit, BooleanSupplier condition) {
+    /** Polls the condition and returns whether it became true before the timeout. */
+    public static boolean poll(Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            long waited = System.nanoTime() - start;
-            if (waited > limit.toNanos() || Thread.currentThread().isInterrupted()) {
+            long elapsed = System.nanoTime() - start;
+            if (elapsed > timeout.toNanos() || Thread.currentThread().isInterrupted()) {
                 return false;
             }
-            LockSupport.parkNanos(Math.max(SHORTEST_PAUSE_NANOS, Math.min(waited / 20, LONGEST_PAUSE_NANOS)));
+            LockSupport.parkNanos(Math.max(MIN_POLL_NANOS, Math.min(elapsed / 20, MAX_POLL_NANOS)));
         }
         return true;
     }
 
     /**
-     * Waits until the condition holds, and returns how long that took.
+     * Waits until the condition is true and returns the elapsed time.
      *
-     * @param what the condition in words
-     * @throws LabException if it does not hold within the limit
+     * @param description describes the condition in the timeout message
+     * @throws LabException on timeout
      */
-    public static Duration until(String what, Duration limit, BooleanSupplier condition) {
+    public static Duration until(String description, Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
-        if (!holds(limit, condition)) {
-            throw new LabException("not within " + limit.toSeconds() + " s: " + what);
+        if (!poll(timeout, condition)) {
+            throw new LabException("not within " + timeout.toSeconds() + " s: " + description);
         }
-        return Times.since(start);
+        return Durations.since(start);
     }
 
-    public static Duration until(String what, BooleanSupplier condition) {
-        return until(what, LIMIT, condition);
+    public static Duration until(String description, BooleanSupplier condition) {
+        return until(description, DEFAULT_TIMEOUT, condition);
     }
 
-    /** Waits until there is a value, and returns it. */
-    public static <T> T value(String what, Supplier<Optional<T>> source) {
-        List<T> found = new ArrayList<>(1);
-        until(what, () -> source.get().map(found::add).isPresent());
-        return found.get(0);
+    /** Waits until the supplier returns a value, and returns that value. */
+    public static <T> T value(String description, Supplier<Optional<T>> source) {
+        List<T> result = new ArrayList<>(1);
+        until(description, () -> source.get().map(result::add).isPresent());
+        return result.get(0);
     }
 
-    /** Lets a time pass whose length is a part of the experiment, such as that of a fault. */
-    public static void pass(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+    /** Sleeps for a duration that is part of the test, such as the length of a fault. */
+    public static void sleep(Duration duration) {
+        long deadline = System.nanoTime() + duration.toNanos();
+        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
+            LockSupport.parkNanos(remaining);
         }
     }
 }

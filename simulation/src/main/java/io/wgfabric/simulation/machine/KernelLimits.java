@@ -8,61 +8,62 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The limits of the kernel that all nodes of a machine share, whatever namespaces and containers they are in. */
+/** Checks the host-wide kernel limits that all nodes share across namespaces and containers. */
 public final class KernelLimits {
     /**
-     * The limit of neighbour entries: one for each neighbour of each node. Past it packets are dropped while room is
-     * made (arp(7)).
+     * The sysctl that limits the neighbor table, which needs one entry per directed pair of nodes. Packets are dropped
+     * while the table is full (arp(7)).
      */
-    private static final String NEIGHBOURS = "net.ipv4.neigh.default.gc_thresh3";
+    private static final String NEIGHBOR_LIMIT = "net.ipv4.neigh.default.gc_thresh3";
 
     /**
-     * The limit of a user's file watchers. Each {@code wireguard-go} needs one, and ends at its start if none is left
-     * (inotify(7)).
+     * The sysctl that limits inotify instances per user. Each {@code wireguard-go} process needs one and exits at
+     * startup without it (inotify(7)).
      */
-    private static final String WATCHERS = "fs.inotify.max_user_instances";
+    private static final String INOTIFY_LIMIT = "fs.inotify.max_user_instances";
 
-    private static final Path SETTINGS = Path.of("/proc/sys");
-    private static final int INTERFACES = 2;
+    private static final Path SYSCTL_DIRECTORY = Path.of("/proc/sys");
+    private static final int INTERFACES_PER_NODE = 2;
 
-    /** The number of watchers for all other programs of the machine. */
-    private static final int OTHERS = 16;
+    /** The number of inotify instances reserved for other programs on the host. */
+    private static final int RESERVED_INOTIFY_INSTANCES = 16;
 
     private KernelLimits() {}
 
     /**
-     * Returns a line for each limit that is too low for this many nodes in a mesh; an engine elsewhere cannot be asked.
+     * Returns a warning for each limit that is too low for a full mesh of the given size. Cannot check a remote Docker
+     * host.
      */
-    public static List<String> tooLowFor(int nodes) {
-        Map<String, Integer> found = new TreeMap<>();
-        for (String each : List.of(NEIGHBOURS, WATCHERS)) {
+    public static List<String> warningsFor(int nodes) {
+        Map<String, Integer> limits = new TreeMap<>();
+        for (String sysctl : List.of(NEIGHBOR_LIMIT, INOTIFY_LIMIT)) {
             try {
-                // The file must be read at once, since the kernel gives out no second part of it.
-                String text = Files.readAllLines(SETTINGS.resolve(each.replace('.', '/')))
+                // Read the file in one call, because the kernel does not support partial reads of it.
+                String text = Files.readAllLines(SYSCTL_DIRECTORY.resolve(sysctl.replace('.', '/')))
                         .get(0);
-                found.put(each, Integer.parseInt(text.strip()));
+                limits.put(sysctl, Integer.parseInt(text.strip()));
             } catch (IOException | NumberFormatException e) {
-                // This is not Linux, or a kernel without that limit: then it limits nobody here.
-                found.remove(each);
+                // Not Linux, or the kernel does not have this limit.
+                limits.remove(sysctl);
             }
         }
-        return tooLowFor(nodes, found);
+        return warningsFor(nodes, limits);
     }
 
-    static List<String> tooLowFor(int nodes, Map<String, Integer> limits) {
-        List<String> lines = new ArrayList<>();
-        int neighbours = nodes * (nodes - 1);
-        if (limits.getOrDefault(NEIGHBOURS, Integer.MAX_VALUE) < neighbours) {
-            lines.add(nodes + " nodes have " + neighbours + " neighbours, and the kernel keeps "
-                    + limits.get(NEIGHBOURS) + ": sysctl -w " + NEIGHBOURS + "=" + 2 * neighbours);
+    static List<String> warningsFor(int nodes, Map<String, Integer> limits) {
+        List<String> warnings = new ArrayList<>();
+        int neighbors = nodes * (nodes - 1);
+        if (limits.getOrDefault(NEIGHBOR_LIMIT, Integer.MAX_VALUE) < neighbors) {
+            warnings.add(nodes + " nodes have " + neighbors + " neighbours, and the kernel keeps "
+                    + limits.get(NEIGHBOR_LIMIT) + ": sysctl -w " + NEIGHBOR_LIMIT + "=" + 2 * neighbors);
         }
-        int watchers = INTERFACES * nodes + OTHERS;
-        if (limits.getOrDefault(WATCHERS, Integer.MAX_VALUE) < watchers) {
-            lines.add(
-                    nodes + " nodes run " + INTERFACES * nodes + " processes of wireguard-go while keys rotate, and the"
-                            + " kernel lets a user have " + limits.get(WATCHERS) + ": sysctl -w " + WATCHERS + "="
-                            + 2 * watchers);
+        int inotifyInstances = INTERFACES_PER_NODE * nodes + RESERVED_INOTIFY_INSTANCES;
+        if (limits.getOrDefault(INOTIFY_LIMIT, Integer.MAX_VALUE) < inotifyInstances) {
+            warnings.add(nodes + " nodes run " + INTERFACES_PER_NODE * nodes
+                    + " processes of wireguard-go while keys rotate, and the"
+                    + " kernel lets a user have " + limits.get(INOTIFY_LIMIT) + ": sysctl -w " + INOTIFY_LIMIT + "="
+                    + 2 * inotifyInstances);
         }
-        return lines;
+        return warnings;
     }
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.machine;
 
 /**
- * Thrown when a lab cannot do something, which its message says in one line for people. Whether a repeat helps depends
- * on the line.
+ * Thrown when an operation of the test kit fails. The message is a single line suitable for users. Whether a retry can
+ * succeed depends on the cause.
  */
 public class LabException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -15,8 +15,8 @@ public class LabException extends RuntimeException {
         super(message, cause);
     }
 
-    /** Returns the line, which every exception of this kind has. */
-    public final String line() {
+    /** Returns the message, which is never null. */
+    public final String message() {
         return String.valueOf(getMessage());
     }
 }

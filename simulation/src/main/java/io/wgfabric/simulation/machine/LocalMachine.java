@@ -10,22 +10,25 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/** A machine whose programs are processes of this one. By itself it has a loopback address, and no cable. */
-public class LocalMachine extends Machine {
-    private final Network network;
+/**
+ * A test machine whose programs run as local child processes. This base class has only a loopback address and cannot be
+ * disconnected.
+ */
+public class LocalMachine extends TestMachine {
+    private final TestNetwork network;
     private final Address address;
     private final Path disk;
-    private volatile List<String> program = List.of();
+    private volatile List<String> mainCommand = List.of();
     private volatile List<String> wrapper = List.of();
     private volatile @Nullable Process process;
-    private volatile long printedBefore;
+    private volatile long outputOffset;
     private volatile boolean paused;
 
-    protected LocalMachine(Network network, String name, Address address) {
-        super(name, network.folder().resolve(name).toString());
+    protected LocalMachine(TestNetwork network, String name, Address address) {
+        super(name, network.directory().resolve(name).toString());
         this.network = network;
         this.address = address;
-        disk = Trees.create(network.folder().resolve("disks").resolve(name));
+        disk = TestFiles.createDirectories(network.directory().resolve("disks").resolve(name));
     }
 
     @Override
@@ -33,59 +36,62 @@ public class LocalMachine extends Machine {
         return address;
     }
 
-    /** Returns a folder that is this machine's alone. */
+    /** Returns the machine's private directory. */
     public final Path disk() {
         return disk;
     }
 
-    /** Returns the data folder of its program, which finds it in {@code FABRIC_DATA} and makes it. */
-    public final Path data() {
+    /**
+     * Returns the data directory, which is passed to the main process in {@code FABRIC_DATA}. The process creates it.
+     */
+    public final Path dataDirectory() {
         return disk.resolve("data");
     }
 
-    /** Returns the file with the output of all starts of its program. */
-    public final Path log() {
-        return network.logs().resolve(name() + ".log");
+    /** Returns the log file, which accumulates the output of the main process across restarts. */
+    public final Path logFile() {
+        return network.logDirectory().resolve(name() + ".log");
     }
 
-    /** Sets its program: the words before the arguments. */
-    public final void install(List<String> command) {
-        program = List.copyOf(command);
+    /** Sets the command line of the main process, without its arguments. */
+    public final void setCommand(List<String> command) {
+        mainCommand = List.copyOf(command);
     }
 
-    /** Sets a command that prepares each start of its program, and then becomes the program. */
-    public final void wrap(List<String> command) {
+    /** Sets a wrapper command that runs before each start and then execs the main process. */
+    public final void setWrapper(List<String> command) {
         wrapper = List.copyOf(command);
     }
 
-    /** Returns the command that runs another one on this machine, and becomes it. */
-    protected List<String> enter(List<String> command) {
-        return Shell.words("env", "FABRIC_DATA=" + data(), command);
+    /** Wraps a command so that it is exec'd inside this machine. */
+    protected List<String> wrapCommand(List<String> command) {
+        return Shell.args("env", "FABRIC_DATA=" + dataDirectory(), command);
     }
 
     @Override
     public final Shell.Result run(List<String> command) {
-        return run(LIMIT, Map.of(), command);
+        return run(COMMAND_TIMEOUT, Map.of(), command);
     }
 
-    public final Shell.Result run(Duration limit, Map<String, String> environment, List<String> command) {
-        return Shell.finish(network.launch(() -> Shell.start(environment, enter(command))), limit, command);
+    public final Shell.Result run(Duration timeout, Map<String, String> environment, List<String> command) {
+        return Shell.awaitResult(
+                network.launch(() -> Shell.start(environment, wrapCommand(command))), timeout, command);
     }
 
     @Override
     public final Shell.Result runProgram(List<String> arguments) {
-        return run(Shell.words(program, arguments));
+        return run(Shell.args(mainCommand, arguments));
     }
 
-    /** Starts one more program, which goes on until it is ended, at the latest with the network. */
+    /** Starts a background process that runs until it is terminated or the network is closed. */
     public final Process spawn(Map<String, String> environment, Path log, List<String> command) {
-        return network.launch(() -> Shell.start(environment, log, enter(command)));
+        return network.launch(() -> Shell.start(environment, log, wrapCommand(command)));
     }
 
-    /** Starts one more program, whose input and output are the streams of the process; its errors go to a log. */
-    public final Process converse(List<String> command) {
-        Path errors = network.logs().resolve(name() + "-helpers.log");
-        return network.launch(() -> Shell.converse(Map.of(), errors, enter(command)));
+    /** Starts a background process with piped standard input and output. Standard error goes to a log file. */
+    public final Process spawnPiped(List<String> command) {
+        Path errorLog = network.logDirectory().resolve(name() + "-helpers.log");
+        return network.launch(() -> Shell.startPiped(Map.of(), errorLog, wrapCommand(command)));
     }
 
     @Override
@@ -93,28 +99,28 @@ public class LocalMachine extends Machine {
         if (isRunning()) {
             throw new LabException("the program of " + this + " runs already");
         }
-        note("starts");
-        printedBefore = log().toFile().length();
+        logEvent("starts");
+        outputOffset = logFile().toFile().length();
         paused = false;
-        process = spawn(environment, log(), Shell.words(wrapper, program, arguments));
+        process = spawn(environment, logFile(), Shell.args(wrapper, mainCommand, arguments));
     }
 
-    /** Writes into the log what was done to this machine. */
-    public final void note(String what) {
-        Trees.append(log(), "#### " + Instant.now() + " " + what + "\n");
+    /** Appends a timestamped test event to the machine's log. */
+    public final void logEvent(String message) {
+        TestFiles.append(logFile(), "#### " + Instant.now() + " " + message + "\n");
     }
 
-    /** Returns the process of its program's last start. */
+    /** Returns the most recently started main process. */
     public final Process process() {
         return Objects.requireNonNull(process, "the program was never started");
     }
 
     @Override
     public final OptionalInt exitStatus() {
-        Process last = process;
-        return last == null
+        Process current = process;
+        return current == null
                 ? OptionalInt.of(0)
-                : last.isAlive() ? OptionalInt.empty() : OptionalInt.of(last.exitValue());
+                : current.isAlive() ? OptionalInt.empty() : OptionalInt.of(current.exitValue());
     }
 
     @Override
@@ -124,23 +130,23 @@ public class LocalMachine extends Machine {
 
     @Override
     public final String output() {
-        return Trees.read(log(), printedBefore);
+        return TestFiles.read(logFile(), outputOffset);
     }
 
-    /** Returns the path at which this process finds a file of the running program, which may have mounts of its own. */
-    public final Path seen(Path file) {
+    /** Translates a path in the mount namespace of the main process to a path that this JVM can open. */
+    public final Path hostPath(Path file) {
         return Path.of("/proc/" + pid() + "/root" + file);
     }
 
     @Override
-    public String read(String file) {
-        return Trees.read(Path.of(file), 0);
+    public String readFile(String file) {
+        return TestFiles.read(Path.of(file), 0);
     }
 
     @Override
     public final void kill() {
-        note("kill -9");
-        Shell.awaitEnd(process().destroyForcibly());
+        logEvent("kill -9");
+        Shell.awaitExit(process().destroyForcibly());
     }
 
     @Override
@@ -155,23 +161,23 @@ public class LocalMachine extends Machine {
         signal("CONT");
     }
 
-    /** Returns whether its program runs and is not frozen. */
-    public final boolean isAwake() {
+    /** Returns whether the main process is running and not paused. */
+    public final boolean isActive() {
         return isRunning() && !paused;
     }
 
-    private void signal(String which) {
+    private void signal(String signalName) {
         if (isRunning()) {
-            note("kill -" + which);
-            Shell.run("sh", "-c", "kill -" + which + " " + pid());
+            logEvent("kill -" + signalName);
+            Shell.run("sh", "-c", "kill -" + signalName + " " + pid());
         }
     }
 
     @Override
-    public void cut() {
+    public void disconnect() {
         throw new LabException(this + " is a plain process and has no cable: take network namespaces or containers");
     }
 
     @Override
-    public void heal() {}
+    public void reconnect() {}
 }

@@ -15,34 +15,34 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs programs of the system, each for at most a given time. Blocking; thread-safe. */
+/** Runs external programs with a timeout. Methods block and are thread-safe. */
 public final class Shell {
-    private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(20);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
 
-    /** The most bytes that one program may write before the rest is dropped. */
+    /** The maximum output captured per stream. Further output is discarded. */
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
     /**
-     * The wait for the rest of a program's output. A process that it left behind may hold our pipe, and we do not wait
-     * for its end.
+     * How long to wait for remaining output after a process exits. An orphaned child may keep the pipe open
+     * indefinitely.
      */
     private static final long PIPE_GRACE_MILLIS = 1_000;
 
-    /** The folders of system programs, also if the search path of the user leaves these out. */
-    private static final String SYSTEM_FOLDERS = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    /** The system directories that are always searched, even if the user's PATH omits them. */
+    private static final String SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private Shell() {}
 
-    /** The result of a program: its exit status and what it wrote. */
+    /** The exit status and output of a process. */
     public record Result(int status, String out, String err) {
         public boolean ok() {
             return status == 0;
         }
 
-        /** Returns the last line of its error output; if that is empty, of its output. */
+        /** Returns the last line of standard error, or of standard output if standard error is blank. */
         public String reason() {
-            String said = err.isBlank() ? out : err;
-            return said.lines()
+            String output = err.isBlank() ? out : err;
+            return output.lines()
                     .map(String::strip)
                     .filter(line -> !line.isEmpty())
                     .reduce((first, second) -> second)
@@ -50,28 +50,32 @@ public final class Shell {
         }
     }
 
-    /** Returns whether a program is installed; it is given by its name or by its whole path. */
-    public static boolean has(String program) {
+    /** Returns whether a program, given by name or absolute path, is installed. */
+    public static boolean isInstalled(String program) {
         return Arrays.stream(searchPath().split(":", -1))
-                .filter(folder -> !folder.isEmpty())
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder).resolve(program)));
+                .filter(directory -> !directory.isEmpty())
+                .anyMatch(directory -> Files.isExecutable(Path.of(directory).resolve(program)));
     }
 
     private static String searchPath() {
-        String given = System.getenv("PATH");
-        return given == null ? SYSTEM_FOLDERS : given + ":" + SYSTEM_FOLDERS;
+        String path = System.getenv("PATH");
+        return path == null ? SYSTEM_PATH : path + ":" + SYSTEM_PATH;
     }
 
     public static Result run(String... command) {
-        return run(DEFAULT_LIMIT, Map.of(), List.of(command));
+        return run(DEFAULT_TIMEOUT, Map.of(), List.of(command));
     }
 
-    /** @throws LabException if it fails, with the reason that it gave */
-    public static Result require(String... command) {
-        return require(run(command), List.of(command));
+    /**
+     * Runs a command that must succeed.
+     *
+     * @throws LabException if the command fails; the message includes its last line of output
+     */
+    public static Result runChecked(String... command) {
+        return runChecked(run(command), List.of(command));
     }
 
-    static Result require(Result result, List<String> command) {
+    static Result runChecked(Result result, List<String> command) {
         if (!result.ok()) {
             throw new LabException("'" + String.join(" ", command) + "' failed: " + result.reason());
         }
@@ -79,29 +83,29 @@ public final class Shell {
     }
 
     /**
-     * Runs a program to its end.
+     * Runs a command and waits for it to exit.
      *
-     * @param environment the variables that it gets beside this process's own; never shown in a message
-     * @throws LabException if it is not installed, or does not end within the limit
+     * @param environment additional environment variables, which never appear in messages
+     * @throws LabException if the program is not installed or times out
      */
-    public static Result run(Duration limit, Map<String, String> environment, List<String> command) {
-        return finish(start(environment, command), limit, command);
+    public static Result run(Duration timeout, Map<String, String> environment, List<String> command) {
+        return awaitResult(start(environment, command), timeout, command);
     }
 
-    /** Starts a program whose output is read by {@link #finish}. */
+    /** Starts a process whose output is collected by {@link #awaitResult}. */
     static Process start(Map<String, String> environment, List<String> command) {
         return launch(builder(environment, command), command);
     }
 
-    static Result finish(Process process, Duration limit, List<String> command) {
-        Drain out = new Drain(process.getInputStream());
-        Drain err = new Drain(process.getErrorStream());
+    static Result awaitResult(Process process, Duration timeout, List<String> command) {
+        StreamDrainer out = new StreamDrainer(process.getInputStream());
+        StreamDrainer err = new StreamDrainer(process.getErrorStream());
         out.start();
         err.start();
         try {
             process.getOutputStream().close();
-            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new LabException("'" + String.join(" ", command) + "' did not end in " + limit.toSeconds()
+            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new LabException("'" + String.join(" ", command) + "' did not end in " + timeout.toSeconds()
                         + " s: " + err.text());
             }
             return new Result(process.exitValue(), out.text(), err.text());
@@ -115,7 +119,7 @@ public final class Shell {
         }
     }
 
-    /** Starts a program that goes on; what it writes is appended to the log. */
+    /** Starts a background process and appends its output to the log file. */
     public static Process start(Map<String, String> environment, Path log, List<String> command) {
         return launch(
                 builder(environment, command)
@@ -126,24 +130,24 @@ public final class Shell {
                 command);
     }
 
-    /** Waits for the end of a program; an interrupt does not end the wait. */
-    static void awaitEnd(Process process) {
-        // Java's onExit() goes by the pid, which another process may have by now if this one ended long ago.
+    /** Waits uninterruptibly for a process to exit. */
+    static void awaitExit(Process process) {
+        // onExit() waits by PID, which may have been reused if the process exited long ago.
         if (process.isAlive()) {
             process.onExit().join();
         }
     }
 
-    /** Starts a program whose input and output are for the caller. */
-    public static Process converse(Map<String, String> environment, Path errors, List<String> command) {
+    /** Starts a process whose standard input and output are piped to the caller. */
+    public static Process startPiped(Map<String, String> environment, Path errorLog, List<String> command) {
         return launch(
-                builder(environment, command).redirectError(ProcessBuilder.Redirect.appendTo(errors.toFile())),
+                builder(environment, command).redirectError(ProcessBuilder.Redirect.appendTo(errorLog.toFile())),
                 command);
     }
 
     private static ProcessBuilder builder(Map<String, String> environment, List<String> command) {
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command));
-        // Settings for the user's own fabric are not for the lab's.
+        // The user's own FABRIC_* settings must not affect the test cluster.
         builder.environment().keySet().removeIf(name -> name.startsWith("FABRIC_"));
         builder.environment().put("LC_ALL", "C.UTF-8");
         builder.environment().put("PATH", searchPath());
@@ -159,12 +163,12 @@ public final class Shell {
         }
     }
 
-    /** Reads one stream of a process to its end. */
-    private static final class Drain extends Thread {
+    /** Reads one output stream of a process until EOF. */
+    private static final class StreamDrainer extends Thread {
         private final InputStream stream;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-        Drain(InputStream stream) {
+        StreamDrainer(InputStream stream) {
             super("lab-output");
             setDaemon(true);
             this.stream = stream;
@@ -178,7 +182,7 @@ public final class Shell {
                     append(chunk, count);
                 }
             } catch (IOException e) {
-                // The process was ended; what came before is kept.
+                // The process was killed. Keep the output read so far.
             }
         }
 
@@ -196,10 +200,10 @@ public final class Shell {
         }
     }
 
-    /** Returns a command with more words; a word that is a list stands for its items. */
-    public static List<String> words(Object... words) {
-        return Stream.of(words)
-                .flatMap(word -> word instanceof Collection<?> many ? many.stream() : Stream.of(word))
+    /** Builds an argument list from the values, flattening collections. */
+    public static List<String> args(Object... values) {
+        return Stream.of(values)
+                .flatMap(value -> value instanceof Collection<?> collection ? collection.stream() : Stream.of(value))
                 .map(Object::toString)
                 .toList();
     }

@@ -1,4 +1,6 @@
-/** The machines of the test bed: what a test does with one, whether it is a process, a network namespace or a container. */
+/**
+ * The test machine abstraction, shared by plain processes, network namespaces and containers, and related utilities.
+ */
 @NullMarked
 package io.wgfabric.simulation.machine;
 

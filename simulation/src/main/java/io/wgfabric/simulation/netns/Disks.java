@@ -2,7 +2,7 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -35,16 +35,16 @@ public final class Disks {
 
     /** Sets whether the disk is writable from the next start on. */
     public static void writable(LabHost host, boolean yes) {
-        host.wrap(mounting(host, yes));
+        host.setWrapper(mounting(host, yes));
     }
 
     private static List<String> mounting(LabHost host, boolean writable) {
-        return Shell.words("sh", "-c", MOUNT, writable ? "rw" : "ro", image(host), host.disk());
+        return Shell.args("sh", "-c", MOUNT, writable ? "rw" : "ro", image(host), host.disk());
     }
 
     /** Fills a disk to the last byte. */
     public static void fill(LabHost host) {
-        host.sh("for size in 64k 1k 1; do dd if=/dev/zero bs=$size || :; done >$1/ballast", host.seen(host.disk()));
+        host.sh("for size in 64k 1k 1; do dd if=/dev/zero bs=$size || :; done >$1/ballast", host.hostPath(host.disk()));
     }
 
     /** Undoes {@link #fill}, before the next start. */
@@ -56,7 +56,7 @@ public final class Disks {
     /** Lets the file system meet an error of its own, after which the kernel allows no more writing. */
     public static void fail(LabHost host) {
         String device = host.sh("basename $(losetup -n -O NAME -j $1)", image(host));
-        Trees.write(Path.of("/sys/fs/ext4", device, "trigger_fs_error"), "1");
+        TestFiles.write(Path.of("/sys/fs/ext4", device, "trigger_fs_error"), "1");
     }
 
     /** Checks a disk, and makes it writable again; nothing may run there. */

@@ -4,7 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,9 +29,9 @@ public final class LabHost extends LocalMachine {
         super(network, name, address);
         this.address = address;
         namespace = network.id() + "-" + name;
-        run = network.folder().resolve("run").resolve(name);
+        run = network.directory().resolve("run").resolve(name);
         // Userspace WireGuard makes this folder when it starts, and no option of it names another one.
-        Trees.create(sockets());
+        TestFiles.createDirectories(sockets());
         Namespaces.add(namespace);
     }
 
@@ -41,7 +41,7 @@ public final class LabHost extends LocalMachine {
     }
 
     void setAddress(Address next) {
-        note("moves from " + address + " to " + next);
+        logEvent("moves from " + address + " to " + next);
         address = next;
     }
 
@@ -57,18 +57,18 @@ public final class LabHost extends LocalMachine {
 
     /** Puts the command into a session of its own, so that Ctrl-C is for the lab, which then ends its hosts itself. */
     @Override
-    protected List<String> enter(List<String> command) {
+    protected List<String> wrapCommand(List<String> command) {
         if (root != 0) {
-            return Shell.words("nsenter", "-t", root, "-m", "-n", "setsid", super.enter(command));
+            return Shell.args("nsenter", "-t", root, "-m", "-n", "setsid", super.wrapCommand(command));
         }
         String script = "mount --bind \"$0\" /run && exec setsid \"$@\"";
-        return Shell.words("ip", "netns", "exec", namespace, "sh", "-c", script, run, super.enter(command));
+        return Shell.args("ip", "netns", "exec", namespace, "sh", "-c", script, run, super.wrapCommand(command));
     }
 
     @Override
-    public String read(String file) {
-        return file.startsWith(Trees.TEMPORARY.toString())
-                ? super.read(file)
+    public String readFile(String file) {
+        return file.startsWith(TestFiles.TEMP_DIRECTORY.toString())
+                ? super.readFile(file)
                 : run("cat", file).out();
     }
 
@@ -96,9 +96,9 @@ public final class LabHost extends LocalMachine {
         """;
         // A part of systemd runs only with the version of the rest.
         String version = name.startsWith("systemd") ? "=" + sh("dpkg-query -W -f '${Version}' systemd") : "";
-        Shell.require("env", "-C", disk().toString(), "apt-get", "download", name + version);
-        Process keeper = converse(Shell.words("sh", "-ec", script, disk()));
-        Await.until(name + " is unpacked", LIMIT, () -> Files.exists(disk().resolve("unpacked")));
+        Shell.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
+        Process keeper = spawnPiped(Shell.args("sh", "-ec", script, disk()));
+        Await.until(name + " is unpacked", COMMAND_TIMEOUT, () -> Files.exists(disk().resolve("unpacked")));
         root = keeper.pid();
     }
 
@@ -108,7 +108,7 @@ public final class LabHost extends LocalMachine {
 
     /** Linux gives a thread a quarter more for each step of niceness; threads that start later inherit it. */
     @Override
-    public void favour(int machines) {
+    public void setCpuWeight(int machines) {
         long steps = Math.round(Math.log(machines) / Math.log(1.25));
         for (ProcessHandle each : processes()) {
             // A thread may end meanwhile.
@@ -119,19 +119,19 @@ public final class LabHost extends LocalMachine {
     /** Ends all its programs and removes the fabric's interfaces, as a loss of power does. */
     public void powerOff() {
         Namespaces.kill(List.of(namespace));
-        awaitEnd();
+        awaitExit();
         // The kernel's interfaces outlive processes.
         run("sh", "-c", "ip link delete wgf0; ip link delete wgf1");
     }
 
     /** Takes its line down. The default routes go with it, and are remembered. */
     @Override
-    public void cut() {
+    public void disconnect() {
         routes = sh("for v in 4 6; do ip -$v route show default dev eth0; done; ip link set eth0 down");
     }
 
     @Override
-    public void heal() {
+    public void reconnect() {
         sh("ip link set eth0 up");
         routes.lines().forEach(route -> sh("ip route replace $1 dev eth0", route));
     }

@@ -4,11 +4,11 @@ import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Network;
-import io.wgfabric.simulation.machine.Packages;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ import java.util.function.Consumer;
  *
  * Needs root; {@link #whyNot} says what is missing.
  */
-public final class LabNetwork extends Network {
+public final class LabNetwork extends TestNetwork {
     private static final Prefix SUBNET = Prefix.parse("10.77.0.0/16");
     private static final Map<String, String> PACKAGES =
             Map.of("ip", "iproute2", "fping", "fping", "mount", "mount", "setsid", "util-linux");
@@ -66,8 +66,8 @@ public final class LabNetwork extends Network {
     private LabNetwork(Layout layout, Path logs) {
         super(logs);
         this.layout = layout;
-        LabRegister.add(id, folder());
-        closeAtExit();
+        LabRegister.add(id, directory());
+        closeOnShutdown();
         wire = new LabHost(this, "net", Address.parse("169.254.1.1"));
         wire.sh("ip link set lo up");
         if (layout == Layout.BRIDGE) {
@@ -81,7 +81,7 @@ public final class LabNetwork extends Network {
             return Optional.of("network namespaces exist on Linux only");
         }
         for (String program : PACKAGES.keySet()) {
-            if (!Shell.has(program)) {
+            if (!Shell.isInstalled(program)) {
                 return Optional.of("'" + program + "' is not installed");
             }
         }
@@ -93,7 +93,7 @@ public final class LabNetwork extends Network {
 
     /** Opens a network whose logs stay in {@link #LOGS}. */
     public static LabNetwork open(Layout layout) {
-        return open(layout, LOGS, line -> {});
+        return open(layout, DEFAULT_LOG_DIRECTORY, line -> {});
     }
 
     /**
@@ -107,7 +107,7 @@ public final class LabNetwork extends Network {
             throw new LabException(
                     "the lab makes network namespaces and WireGuard interfaces and must run as root: use sudo");
         }
-        Packages.provide(PACKAGES, say);
+        DebianPackages.ensureInstalled(PACKAGES, say);
         whyNot().ifPresent(why -> {
             throw new LabException("this machine cannot have the lab: " + why);
         });
@@ -126,7 +126,7 @@ public final class LabNetwork extends Network {
         List<LabRegister.Remains> abandoned = LabRegister.abandoned();
         for (LabRegister.Remains remains : abandoned) {
             Namespaces.remove(namespaces(remains.id()));
-            Trees.delete(remains.folder());
+            TestFiles.deleteRecursively(remains.folder());
             LabRegister.remove(remains.id());
         }
         return abandoned.size();
@@ -144,15 +144,15 @@ public final class LabNetwork extends Network {
      * @throws LabException that names what is missing
      */
     public String provideWireGuard(Consumer<String> say) {
-        Packages.provide(Map.of("wg", "wireguard-tools"), say);
+        DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), say);
         if (kernelHasWireGuard()) {
             return "WireGuard of the kernel";
         }
         String program = System.getenv().getOrDefault(USERSPACE_VARIABLE, "");
         if (program.isBlank()) {
             program = "wireguard-go";
-            Packages.provide(Map.of(program, program), say);
-        } else if (!Shell.has(program)) {
+            DebianPackages.ensureInstalled(Map.of(program, program), say);
+        } else if (!Shell.isInstalled(program)) {
             throw new LabException("'" + program + "', which " + USERSPACE_VARIABLE + " names, is not installed");
         }
         if (!Files.exists(Path.of("/dev/net/tun"))) {
@@ -203,7 +203,7 @@ public final class LabNetwork extends Network {
         Port port = new Port(router, "v" + ports.size());
         ports.put(host, port);
         // A host does not see the names of namespaces, since they are in /run.
-        Shell.require(
+        Shell.runChecked(
                 "sh",
                 "-c",
                 "ip -n $0 link add $1 up type veth peer name eth0 netns $2",
@@ -278,7 +278,7 @@ public final class LabNetwork extends Network {
     }
 
     @Override
-    public List<String> leftovers() {
-        return Shell.words(namespaces(id), super.leftovers());
+    public List<String> leakedResources() {
+        return Shell.args(namespaces(id), super.leakedResources());
     }
 }

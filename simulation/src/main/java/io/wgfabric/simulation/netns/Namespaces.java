@@ -2,7 +2,7 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -14,7 +14,7 @@ final class Namespaces {
 
     /** Returns the names of all namespaces, also of those that are not of a lab. */
     static List<String> all() {
-        return Shell.require("ip", "netns", "list")
+        return Shell.runChecked("ip", "netns", "list")
                 .out()
                 .lines()
                 .map(line -> line.strip().split(" ", 2)[0])
@@ -36,12 +36,12 @@ final class Namespaces {
      * it.
      */
     static void add(String namespace) {
-        Shell.require("ip", "netns", "add", namespace);
-        Trees.write(FILES.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+        Shell.runChecked("ip", "netns", "add", namespace);
+        TestFiles.write(FILES.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
     }
 
     static void copySettings(String namespace, String name) {
-        Shell.require("cp", "-a", "/etc/" + name, FILES.resolve(namespace).toString());
+        Shell.runChecked("cp", "-a", "/etc/" + name, FILES.resolve(namespace).toString());
     }
 
     /** Ends all processes of the namespaces, again and again, since one may just have started another. */
@@ -60,7 +60,7 @@ final class Namespaces {
         kill(namespaces);
         for (String namespace : namespaces) {
             Shell.run("ip", "netns", "del", namespace);
-            Trees.delete(FILES.resolve(namespace));
+            TestFiles.deleteRecursively(FILES.resolve(namespace));
         }
         // The folder goes if nobody else has files there.
         var unused = FILES.toFile().delete();

@@ -64,7 +64,7 @@ public final class Nat {
         reboots += 1_000;
         map(mapping);
         // Masquerading forgets the connections of an interface that goes down.
-        router.cut();
-        router.heal();
+        router.disconnect();
+        router.reconnect();
     }
 }

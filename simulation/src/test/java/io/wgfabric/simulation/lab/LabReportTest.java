@@ -3,8 +3,8 @@ package io.wgfabric.simulation.lab;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.simulation.machine.Packages;
-import io.wgfabric.simulation.machine.Times;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -28,12 +28,12 @@ final class LabReportTest {
 
     @Test
     void formatsAndSummarizesDurations() {
-        assertEquals("1.05 s", Times.text(Duration.ofMillis(1050)));
-        assertEquals("0.00 s", Times.text(Duration.ZERO));
+        assertEquals("1.05 s", Durations.format(Duration.ofMillis(1050)));
+        assertEquals("0.00 s", Durations.format(Duration.ZERO));
         List<Duration> durations = List.of(Duration.ofSeconds(9), Duration.ofSeconds(1), Duration.ofSeconds(2));
-        assertEquals(Duration.ofSeconds(2), Times.median(durations));
-        assertEquals(Duration.ofSeconds(9), Times.worst(durations));
-        assertEquals(Duration.ZERO, Times.median(List.of()));
+        assertEquals(Duration.ofSeconds(2), Durations.median(durations));
+        assertEquals(Duration.ofSeconds(9), Durations.max(durations));
+        assertEquals(Duration.ZERO, Durations.median(List.of()));
     }
 
     @Test
@@ -45,9 +45,9 @@ final class LabReportTest {
 
     @Test
     void detectsDebianAndDerivatives() {
-        assertEquals(true, Packages.isDebian("NAME=x\nID=debian\n"));
-        assertEquals(true, Packages.isDebian("ID=\"linuxmint\"\nID_LIKE=\"ubuntu debian\"\n"));
-        assertEquals(false, Packages.isDebian("ID=fedora\nPRETTY_NAME=\"not debian\"\n"));
+        assertEquals(true, DebianPackages.isDebian("NAME=x\nID=debian\n"));
+        assertEquals(true, DebianPackages.isDebian("ID=\"linuxmint\"\nID_LIKE=\"ubuntu debian\"\n"));
+        assertEquals(false, DebianPackages.isDebian("ID=fedora\nPRETTY_NAME=\"not debian\"\n"));
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.Address;
-import io.wgfabric.simulation.machine.LabInterface;
+import io.wgfabric.simulation.machine.NetworkInterfaceInfo;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -43,8 +43,9 @@ final class LabNamesTest {
                 """;
         assertEquals(
                 List.of(
-                        new LabInterface("lo", List.of()),
-                        new LabInterface("wgf0", List.of(Address.parse("100.64.0.3"), Address.parse("fd00::3")))),
-                LabInterface.parse(json));
+                        new NetworkInterfaceInfo("lo", List.of()),
+                        new NetworkInterfaceInfo(
+                                "wgf0", List.of(Address.parse("100.64.0.3"), Address.parse("fd00::3")))),
+                NetworkInterfaceInfo.parse(json));
     }
 }

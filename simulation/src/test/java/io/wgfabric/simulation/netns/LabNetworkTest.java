@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Flow;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.PingCount;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,23 +33,23 @@ final class LabNetworkTest {
     @ParameterizedTest
     @EnumSource
     void hostsReachEachOtherAndNothingStays(LabNetwork.Layout layout) {
-        String before = Shell.require("ip", "addr").out();
+        String before = Shell.runChecked("ip", "addr").out();
         Path folder;
         String id;
         Process forever;
         LabHost closed;
         try (LabNetwork network = LabNetwork.open(layout)) {
             id = network.id();
-            folder = network.folder();
+            folder = network.directory();
             LabHost one = network.add("one", ONE.toString());
             LabHost two = network.add("two", TWO.toString());
 
             assertEquals(Set.of(NOBODY), one.unreachable(List.of(TWO, NOBODY)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
-            assertEquals(before, Shell.require("ip", "addr").out(), "the machine itself has nothing new");
+            assertEquals(before, Shell.runChecked("ip", "addr").out(), "the machine itself has nothing new");
 
-            forever = one.converse(List.of("sleep", "1000"));
+            forever = one.spawnPiped(List.of("sleep", "1000"));
             closed = one;
         }
         assertThrows(LabException.class, () -> closed.run("true"), "nothing starts after the removal");
@@ -71,7 +71,7 @@ final class LabNetworkTest {
             LabHost one = network.add("one", ONE.toString());
             LabHost two = network.add("two", TWO.toString());
 
-            one.require("touch", "/run/wireguard/wgf0.sock");
+            one.runChecked("touch", "/run/wireguard/wgf0.sock");
 
             assertTrue(one.run("ls", "/run/wireguard").out().contains("wgf0.sock"), "also for the next program");
             assertTrue(Files.exists(one.sockets().resolve("wgf0.sock")));
@@ -84,22 +84,22 @@ final class LabNetworkTest {
         try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
             LabHost one = network.add("one", ONE.toString());
             LabHost two = network.add("two", TWO.toString());
-            one.awaitAnswer(TWO);
-            try (Flow flow = new Flow(one, TWO, Duration.ofMillis(10))) {
-                flow.awaitAnswers(10);
+            one.awaitPing(TWO);
+            try (PingStream flow = new PingStream(one, TWO, Duration.ofMillis(10))) {
+                flow.awaitReplies(10);
                 answerEchoes(two, false);
-                Await.pass(Duration.ofMillis(200));
+                Await.sleep(Duration.ofMillis(200));
                 answerEchoes(two, true);
-                flow.awaitAnswers(10);
-                PingCount count = flow.stop();
+                flow.awaitReplies(10);
+                PingStats count = flow.stop();
                 assertTrue(count.lost() >= 10 && count.lost() <= 60, count::toString);
-                assertEquals(Duration.ofMillis(10L * count.lost()), count.longest(), count::toString);
+                assertEquals(Duration.ofMillis(10L * count.lost()), count.longestOutage(), count::toString);
             }
         }
     }
 
     private static void answerEchoes(LabHost host, boolean answers) {
-        host.require("sh", "-c", "echo " + (answers ? 0 : 1) + " >/proc/sys/net/ipv4/icmp_echo_ignore_all");
+        host.runChecked("sh", "-c", "echo " + (answers ? 0 : 1) + " >/proc/sys/net/ipv4/icmp_echo_ignore_all");
     }
 
     @Test
@@ -108,7 +108,7 @@ final class LabNetworkTest {
         LabId dead = new LabId(maker.pid(), 1);
         Path folder = Files.createTempDirectory("fabric-lab-");
         LabRegister.add(dead, folder);
-        Shell.require("ip", "netns", "add", dead.namespace("p1"));
+        Shell.runChecked("ip", "netns", "add", dead.namespace("p1"));
 
         LabNetwork.sweep();
         assertTrue(Namespaces.all().contains(dead.namespace("p1")), "its maker lives");
@@ -124,8 +124,8 @@ final class LabNetworkTest {
         Path logs;
         Path folder;
         try (LabNetwork network = LabNetwork.open(LabNetwork.Layout.BRIDGE)) {
-            folder = network.folder();
-            logs = network.logs();
+            folder = network.directory();
+            logs = network.logDirectory();
             Files.writeString(logs.resolve("m1.log"), "why\n");
             Files.writeString(folder.resolve("secret"), "key\n");
         }

@@ -7,7 +7,7 @@ import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.machine.Trees;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -33,7 +33,7 @@ public final class PowerCut implements Function<long[], String> {
         static Mounted of(Path device, Path folder) throws IOException {
             Files.createDirectories(folder);
             // Without this the kernel would sync by itself every 5 s.
-            Shell.require("mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), folder.toString());
+            Shell.runChecked("mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), folder.toString());
             return new Mounted(folder);
         }
 
@@ -43,13 +43,13 @@ public final class PowerCut implements Function<long[], String> {
 
         @Override
         public void close() {
-            Shell.require("umount", folder.toString());
+            Shell.runChecked("umount", folder.toString());
         }
     }
 
     /** Returns whether this user may mount a file in which a file system is. */
     static boolean isPossible() {
-        return Shell.has("mkfs.ext4") && Shell.run("losetup", "--find").ok();
+        return Shell.isInstalled("mkfs.ext4") && Shell.run("losetup", "--find").ok();
     }
 
     /** Returns what was said to be on the disk and is not, or nothing. */
@@ -60,7 +60,7 @@ public final class PowerCut implements Function<long[], String> {
             try {
                 return cut(folder, folder.resolve("device"));
             } finally {
-                Trees.delete(folder);
+                TestFiles.deleteRecursively(folder);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -71,7 +71,7 @@ public final class PowerCut implements Function<long[], String> {
         try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
             file.setLength(DEVICE_BYTES);
         }
-        Shell.require("mkfs.ext4", "-q", device.toString());
+        Shell.runChecked("mkfs.ext4", "-q", device.toString());
         try (Mounted disk = Mounted.of(device, folder.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
             wal.saveHardState(new RaftEffects.HardState(7, "b"));

@@ -7,19 +7,19 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A network interface as the system shows it.
+ * The name and addresses of a network interface.
  *
- * @param addresses the addresses, without those of the link alone ({@code fe80::/10})
+ * @param addresses the addresses, excluding link-local ones ({@code fe80::/10})
  */
-public record LabInterface(String name, List<Address> addresses) {
+public record NetworkInterfaceInfo(String name, List<Address> addresses) {
 
-    public LabInterface {
+    public NetworkInterfaceInfo {
         addresses = List.copyOf(addresses);
     }
 
-    /** Reads what {@code ip -j addr} prints. */
-    public static List<LabInterface> parse(String json) {
-        List<LabInterface> interfaces = new ArrayList<>();
+    /** Parses the output of {@code ip -j addr}. */
+    public static List<NetworkInterfaceInfo> parse(String json) {
+        List<NetworkInterfaceInfo> interfaces = new ArrayList<>();
         for (JsonNode link : Json.mapper().readTree(json)) {
             List<Address> addresses = new ArrayList<>();
             for (JsonNode info : link.path("addr_info")) {
@@ -27,7 +27,7 @@ public record LabInterface(String name, List<Address> addresses) {
                     addresses.add(Address.parse(info.path("local").asString("")));
                 }
             }
-            interfaces.add(new LabInterface(link.path("ifname").asString(""), addresses));
+            interfaces.add(new NetworkInterfaceInfo(link.path("ifname").asString(""), addresses));
         }
         return interfaces;
     }

@@ -12,34 +12,34 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Reads, writes and removes files of a lab; each failure is a {@link LabException}. */
-public final class Trees {
-    /** The folder of this machine for temporary files. */
-    public static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
+/** File utilities for the test kit that report I/O errors as {@link LabException}. */
+public final class TestFiles {
+    /** The system's temporary directory. */
+    public static final Path TEMP_DIRECTORY = Path.of(System.getProperty("java.io.tmpdir"));
 
-    private Trees() {}
+    private TestFiles() {}
 
-    /** Makes a folder with its parents, and returns it. */
-    public static Path create(Path folder) {
+    /** Creates a directory and any missing parents, and returns it. */
+    public static Path createDirectories(Path directory) {
         try {
-            return Files.createDirectories(folder);
+            return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + folder + ": " + e.getMessage(), e);
+            throw new LabException("cannot make " + directory + ": " + e.getMessage(), e);
         }
     }
 
-    /** Makes a folder with a new name, which only its owner enters. */
-    public static Path temporary(Path parent, String prefix) {
+    /** Creates a uniquely named directory that only its owner can access. */
+    public static Path createTempDirectory(Path parent, String prefix) {
         try {
-            return Files.createTempDirectory(create(parent.toAbsolutePath()), prefix);
+            return Files.createTempDirectory(createDirectories(parent.toAbsolutePath()), prefix);
         } catch (IOException e) {
             throw new LabException("cannot make a folder in " + parent + ": " + e.getMessage(), e);
         }
     }
 
-    /** Writes a file, and returns it. */
+    /** Writes text to a file and returns its path. */
     public static Path write(Path file, String text, OpenOption... options) {
-        create(file.toAbsolutePath().resolveSibling(""));
+        createDirectories(file.toAbsolutePath().resolveSibling(""));
         try {
             return Files.writeString(file, text, options);
         } catch (IOException e) {
@@ -51,10 +51,10 @@ public final class Trees {
         write(file, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    /** Returns the text of a file after this many bytes; empty if there is no such file. */
-    public static String read(Path file, long skipped) {
+    /** Returns the contents of a file from the given byte offset, or an empty string if the file does not exist. */
+    public static String read(Path file, long offset) {
         try (InputStream in = Files.newInputStream(file)) {
-            in.skipNBytes(skipped);
+            in.skipNBytes(offset);
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (NoSuchFileException e) {
             return "";
@@ -63,17 +63,17 @@ public final class Trees {
         }
     }
 
-    /** Removes a folder, or nothing if there is none. */
-    public static void delete(Path folder) {
-        if (!Files.exists(folder)) {
+    /** Deletes a directory tree if it exists. */
+    public static void deleteRecursively(Path directory) {
+        if (!Files.exists(directory)) {
             return;
         }
-        try (Stream<Path> content = Files.walk(folder)) {
-            for (Path path : content.sorted(Comparator.reverseOrder()).toList()) {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(path);
             }
         } catch (IOException | UncheckedIOException e) {
-            throw new LabException("cannot remove " + folder + ": " + e.getMessage(), e);
+            throw new LabException("cannot remove " + directory + ": " + e.getMessage(), e);
         }
     }
 }

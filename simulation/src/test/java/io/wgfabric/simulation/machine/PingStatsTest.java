@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class PingCountTest {
+final class PingStatsTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
         all answered is nothing lost                      | 0 1 2        | 3 | 0 | 0
@@ -17,15 +17,15 @@ final class PingCountTest {
         an answer that came twice or late counts once     | 0 2 1 1      | 3 | 0 | 0
         other lines count for nothing                     | killed       | 0 | 0 | 0
         """)
-    void linesOfFpingAreCounted(String what, String numbers, int sent, int lost, int inARow) {
-        String printed = Stream.of(numbers.split(" ", -1))
+    void parsesFpingOutput(String description, String sequenceNumbers, int sent, int lost, int longestGap) {
+        String output = Stream.of(sequenceNumbers.split(" ", -1))
                 .map(number -> number.startsWith("-")
                         ? "[" + number.substring(1) + "], timed out (0.03 avg, 40% loss)"
                         : "[" + number + "], 64 bytes, 0.045 ms (0.045 avg, 0% loss)")
                 .collect(Collectors.joining("\n10.120.0.5 : ", "10.120.0.5 : ", "\n"));
         assertEquals(
-                new PingCount(sent, lost, Flow.INTERVAL.multipliedBy(inARow)),
-                PingCount.parse(printed, Flow.INTERVAL),
-                what);
+                new PingStats(sent, lost, PingStream.DEFAULT_INTERVAL.multipliedBy(longestGap)),
+                PingStats.parse(output, PingStream.DEFAULT_INTERVAL),
+                description);
     }
 }

@@ -6,10 +6,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class ProcessUseTest {
+final class ProcessUsageTest {
     @Test
-    void processesAreReadFromTheirKernelsFiles() {
-        String printed = """
+    void parsesProcStatusAndStat() {
+        String output = """
                 Name:\tjava
                 Umask:\t0022
                 Pid:\t9
@@ -23,6 +23,7 @@ final class ProcessUseTest {
                 31 (late) S 1 9 9 0 -1 4194560 10325 0 12 0 120 35 0 0 20 0 21 0 700123 2000000 15360 18446744073709551615
                 """;
         assertEquals(
-                List.of(new ProcessUse("java", 61_440, 40_960, Duration.ofMillis(1_550))), ProcessUse.parse(printed));
+                List.of(new ProcessUsage("java", 61_440, 40_960, Duration.ofMillis(1_550))),
+                ProcessUsage.parse(output));
     }
 }

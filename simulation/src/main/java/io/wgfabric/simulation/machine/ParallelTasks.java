@@ -9,40 +9,45 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 
-/** Runs a function for many nodes, some at a time. */
-public final class Parallel {
+/** Applies a function to many items with bounded parallelism. */
+public final class ParallelTasks {
     /**
-     * The number of nodes at a time. The engine does most of the work, so it is more than there are processors, but not
-     * so many that the engine stalls.
+     * The maximum number of concurrent tasks. It exceeds the CPU count because Docker does most of the work, but is
+     * capped so that Docker does not stall.
      */
-    private static final int WIDTH =
+    private static final int MAX_PARALLELISM =
             Math.max(4, Math.min(16, 2 * Runtime.getRuntime().availableProcessors()));
 
-    private Parallel() {}
+    private ParallelTasks() {}
 
     /**
-     * Returns the results, in the order of the items. All are begun before a failure of one is thrown.
+     * Applies the function to each item and returns the results in item order. All tasks are submitted before any
+     * failure is thrown.
      *
      * @throws RuntimeException the exception of the first item that failed
      */
     public static <T, R> Map<T, R> map(Collection<T> items, Function<T, R> function) {
-        return map(items, WIDTH, function);
+        return map(items, MAX_PARALLELISM, function);
     }
 
-    /** @param width the most items at a time */
-    public static <T, R> Map<T, R> map(Collection<T> items, int width, Function<T, R> function) {
-        ExecutorService workers = Executors.newFixedThreadPool(Math.min(width, WIDTH));
+    /**
+     * Applies the function to each item with limited parallelism.
+     *
+     * @param parallelism the maximum number of concurrent tasks
+     */
+    public static <T, R> Map<T, R> map(Collection<T> items, int parallelism, Function<T, R> function) {
+        ExecutorService workers = Executors.newFixedThreadPool(Math.min(parallelism, MAX_PARALLELISM));
         try {
             Map<T, Future<R>> pending = new LinkedHashMap<>();
             items.forEach(item -> pending.put(item, workers.submit(() -> function.apply(item))));
             Map<T, R> results = new LinkedHashMap<>();
-            for (Map.Entry<T, Future<R>> each : pending.entrySet()) {
-                results.put(each.getKey(), each.getValue().get());
+            for (Map.Entry<T, Future<R>> entry : pending.entrySet()) {
+                results.put(entry.getKey(), entry.getValue().get());
             }
             return results;
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof RuntimeException thrown) {
-                throw thrown;
+            if (e.getCause() instanceof RuntimeException cause) {
+                throw cause;
             }
             throw new LabException("a node failed: " + e.getCause(), e);
         } catch (InterruptedException e) {

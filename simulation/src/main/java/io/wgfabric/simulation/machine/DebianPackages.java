@@ -1,0 +1,74 @@
+package io.wgfabric.simulation.machine;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Installs the Debian packages that the test kit needs. */
+public final class DebianPackages {
+    private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(10);
+
+    private DebianPackages() {}
+
+    /**
+     * Installs the packages of any missing programs.
+     *
+     * @param packages maps each program to its Debian package
+     * @param progress receives a message that lists the packages being installed
+     * @throws LabException if automatic installation is not possible; the message lists the packages
+     */
+    public static void ensureInstalled(Map<String, String> packages, Consumer<String> progress) {
+        List<String> missing = packages.keySet().stream()
+                .filter(program -> !Shell.isInstalled(program))
+                .map(packages::get)
+                .sorted()
+                .toList();
+        if (missing.isEmpty()) {
+            return;
+        }
+        String names = String.join(" ", missing);
+        if (!Shell.isInstalled("apt-get") || !isDebian(TestFiles.read(Path.of("/etc/os-release"), 0))) {
+            throw new LabException(
+                    "the lab needs more programs: install " + names + " (names as in Debian), then run it again");
+        }
+        progress.accept("installing with apt-get: " + names);
+        List<String> installArguments = Shell.args(
+                "install",
+                "-q",
+                "-y",
+                "--no-install-recommends",
+                missing.stream().map(DebianPackages::pinLatestVersion).toList());
+        if (!apt(installArguments).ok()) {
+            // The package lists may be empty or outdated on a fresh machine.
+            apt(List.of("update", "-q"));
+            Shell.runChecked(apt(installArguments), Shell.args("apt-get", installArguments));
+        }
+    }
+
+    /** Pins wireguard-go to the newest available version, because apt does not select backports by default. */
+    private static String pinLatestVersion(String name) {
+        String[] fields = name.equals("wireguard-go")
+                ? Shell.run("apt-cache", "madison", name).out().split("\\|", -1)
+                : new String[0];
+        return fields.length > 1 ? name + "=" + fields[1].strip() : name;
+    }
+
+    private static Shell.Result apt(List<String> arguments) {
+        List<String> command = new ArrayList<>(List.of("apt-get", "-o", "DPkg::Lock::Timeout=120"));
+        command.addAll(arguments);
+        return Shell.run(INSTALL_TIMEOUT, Map.of("DEBIAN_FRONTEND", "noninteractive"), command);
+    }
+
+    /** Returns whether the os-release(5) contents describe Debian or a derivative. */
+    public static boolean isDebian(String osRelease) {
+        return osRelease
+                .lines()
+                .filter(line -> line.startsWith("ID=") || line.startsWith("ID_LIKE="))
+                .map(line -> line.substring(line.indexOf('=') + 1).replace("\"", ""))
+                .flatMap(value -> List.of(value.split(" ", -1)).stream())
+                .anyMatch(name -> name.equals("debian") || name.equals("ubuntu"));
+    }
+}

@@ -1,0 +1,49 @@
+package io.wgfabric.simulation.machine;
+
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * The packet loss statistics of a {@link PingStream}.
+ *
+ * @param sent the number of pings sent, excluding those still in flight at the end
+ * @param lost the number of pings without a reply
+ * @param longestOutage the longest period without a reply
+ */
+public record PingStats(int sent, int lost, Duration longestOutage) {
+    private static final Pattern LINE = Pattern.compile(" : \\[(\\d+)\\], (\\d+ bytes|timed out)");
+
+    /** Parses the output of fping(8) in loop mode, which has one line per reply or timeout. */
+    static PingStats parse(String output, Duration interval) {
+        BitSet received = new BitSet();
+        int sent = 0;
+        for (MatchResult line : LINE.matcher(output).results().toList()) {
+            int sequence = Integer.parseInt(line.group(1));
+            sent = Math.max(sent, sequence + 1);
+            if (line.group(2).endsWith("bytes")) {
+                received.set(sequence);
+            }
+        }
+        int gap = 0;
+        int longestGap = 0;
+        for (int sequence = 0; sequence < sent; sequence++) {
+            gap = received.get(sequence) ? 0 : gap + 1;
+            longestGap = Math.max(longestGap, gap);
+        }
+        return new PingStats(sent, sent - received.cardinality(), interval.multipliedBy(longestGap));
+    }
+
+    PingStats plus(PingStats other) {
+        return new PingStats(
+                sent + other.sent, lost + other.lost, Durations.max(List.of(longestOutage, other.longestOutage)));
+    }
+
+    @Override
+    public String toString() {
+        return lost + " of " + sent + " packets lost"
+                + (lost == 0 ? "" : ", at most " + Durations.format(longestOutage) + " without an answer");
+    }
+}

@@ -1,0 +1,118 @@
+package io.wgfabric.simulation.machine;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/**
+ * Creates test machines that can reach each other. The machines are removed by {@link #close} or on JVM shutdown; only
+ * their logs remain. Thread-safe.
+ */
+public abstract class TestNetwork implements AutoCloseable {
+    /** The default parent directory for test logs. */
+    public static final Path DEFAULT_LOG_DIRECTORY = Path.of("target", "logs");
+
+    private final Path directory = TestFiles.createTempDirectory(TestFiles.TEMP_DIRECTORY, "fabric-lab-");
+    private final Path logDirectory;
+    private final List<Process> processes = new ArrayList<>();
+    private boolean closed;
+
+    /**
+     * Creates an empty network.
+     *
+     * @param logDirectory the parent of this network's log directory
+     */
+    protected TestNetwork(Path logDirectory) {
+        this.logDirectory = TestFiles.createTempDirectory(logDirectory, "fabric-logs-");
+    }
+
+    /**
+     * Returns a network of plain processes. Each gets its own address in 127.0.0.0/8, all of which Linux routes to
+     * loopback.
+     */
+    public static TestNetwork loopback(Path logDirectory) {
+        Prefix subnet = Prefix.parse("127." + ThreadLocalRandom.current().nextInt(1, 255) + ".0.0/16");
+        AtomicInteger lastHost = new AtomicInteger(ThreadLocalRandom.current().nextInt(250) << 8);
+        TestNetwork network = new TestNetwork(logDirectory) {
+            @Override
+            public TestMachine add(String name, Role role, int number) {
+                return new LocalMachine(this, name, subnet.at(lastHost.incrementAndGet()));
+            }
+        };
+        network.closeOnShutdown();
+        return network;
+    }
+
+    /**
+     * Adds a machine for a node without starting any process.
+     *
+     * @param name a short alphanumeric name that is unique in this network
+     * @param number the 1-based index among machines with this role
+     */
+    public abstract TestMachine add(String name, Role role, int number);
+
+    /** Returns a machine's address in the subnet. Managers start at .0.11 and peers at .1.1. */
+    protected static Address address(Prefix subnet, Role role, int number) {
+        return subnet.at((role == Role.MGMT ? 10L : 256L) + number);
+    }
+
+    /** Returns the ID that labels all resources of this network. */
+    public String id() {
+        return String.valueOf(directory.getFileName());
+    }
+
+    /** Returns a temporary directory, accessible only to its owner, that is deleted with the network. */
+    public final Path directory() {
+        return directory;
+    }
+
+    public final Path logDirectory() {
+        return logDirectory;
+    }
+
+    /** Returns the resources that still exist although the network was closed. */
+    public List<String> leakedResources() {
+        return Files.exists(directory) ? List.of(directory.toString()) : List.of();
+    }
+
+    /** Removes implementation-specific resources other than processes and files. */
+    protected void removeMachines() {}
+
+    protected final void closeOnShutdown() {
+        Runtime.getRuntime().addShutdownHook(new Thread(this::close, "lab-removal"));
+    }
+
+    protected final synchronized void requireOpen() {
+        if (closed) {
+            throw new LabException("the lab is closed");
+        }
+    }
+
+    /** Starts and tracks a process, unless the network is closed. */
+    final synchronized Process launch(Supplier<Process> starter) {
+        requireOpen();
+        processes.removeIf(child -> !child.isAlive());
+        Process process = starter.get();
+        processes.add(process);
+        return process;
+    }
+
+    /** Kills all processes and removes all resources of this network. Idempotent. */
+    @Override
+    public final synchronized void close() {
+        if (!closed) {
+            closed = true;
+            processes.forEach(Process::destroyForcibly);
+            processes.forEach(Shell::awaitExit);
+            removeMachines();
+            TestFiles.deleteRecursively(directory);
+        }
+    }
+}
