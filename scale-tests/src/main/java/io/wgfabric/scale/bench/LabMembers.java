@@ -4,8 +4,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.Links;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.util.List;
 import java.util.Map;
 
@@ -14,15 +14,15 @@ final class LabMembers {
     private static final long FRESH_NANOS = 300_000_000;
 
     private final Members members;
-    private final Links links = new Links();
+    private final LinkFaultInjector links = new LinkFaultInjector();
     private final int count;
     private final ProbeLog log;
 
     LabMembers(Members members) {
         this.members = members;
         count = members.fronts().size();
-        LabHost host = members.cluster.network().add("client", "10.77.9.9");
-        Links.giveUpSoon(host);
+        NamespaceHost host = members.cluster.network().add("client", "10.77.9.9");
+        LinkFaultInjector.shortenTcpTimeout(host);
         log = new ProbeLog(host.logFile(), count);
         List<String> fronts = members.fronts().stream()
                 .map(front -> (members.isEtcd() ? "http://" : "") + front)
@@ -41,7 +41,7 @@ final class LabMembers {
 
     /** Pulls a member's cable behind a switch, or puts it back. */
     void pull(int member, boolean out) {
-        links.pull(node(member).host(), out);
+        links.setIsolated(node(member).host(), out);
     }
 
     ProbeLog log() {

@@ -10,8 +10,8 @@ import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ public final class Starts {
     private static final Address LIGHTHOUSE = Address.parse("192.168.88.1");
     private static final int NEBULA_PORT = 4242;
 
-    private final LabNetwork network;
+    private final NamespaceNetwork network;
     private final FabricCluster fabric;
     private final List<Double> joins = new ArrayList<>();
     private final List<Double> restarts = new ArrayList<>();
@@ -71,7 +71,7 @@ public final class Starts {
     private void measure(Run run, int rounds) throws IOException {
         Address target = fabric.manager().v4();
         JoinToken token = fabric.peerToken();
-        LabHost lighthouse = network.add("l", "10.77.8.1");
+        NamespaceHost lighthouse = network.add("l", "10.77.8.1");
         nebulaCert(lighthouse, folder(), "ca", "-name", "bench");
         startNebula(lighthouse, LIGHTHOUSE, lighthouse);
         for (int round = 0; round < rounds; round++) {
@@ -82,7 +82,7 @@ public final class Starts {
             peer.host().powerOff();
             restarts.add(
                     millis(Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target))));
-            LabHost other = network.add("n" + round, "10.77.8." + (10 + round));
+            NamespaceHost other = network.add("n" + round, "10.77.8." + (10 + round));
             Address address = Address.parse("192.168.88." + (10 + round));
             certify(other, address);
             long began = System.nanoTime();
@@ -121,7 +121,7 @@ public final class Starts {
     }
 
     private SwarmEngine engine(String name, String address) throws IOException {
-        LabHost host = network.add(name, address);
+        NamespaceHost host = network.add(name, address);
         Path log = network.logDirectory().resolve(name + "-docker.log");
         return SwarmEngine.start(host, Files.createDirectories(folder().resolve(name)), log);
     }
@@ -146,15 +146,15 @@ public final class Starts {
         return network.directory();
     }
 
-    private static void nebulaCert(LabHost host, Path folder, Object... arguments) {
+    private static void nebulaCert(NamespaceHost host, Path folder, Object... arguments) {
         host.sh("cd $1; shift; nebula-cert \"$@\"", folder, List.of(arguments));
     }
 
-    private void certify(LabHost host, Address address) {
+    private void certify(NamespaceHost host, Address address) {
         nebulaCert(host, folder(), "sign", "-name", host, "-ip", address + "/24");
     }
 
-    private Process startNebula(LabHost host, Address address, LabHost lighthouse) throws IOException {
+    private Process startNebula(NamespaceHost host, Address address, NamespaceHost lighthouse) throws IOException {
         boolean leads = host.name().equals(lighthouse.name());
         if (leads) {
             certify(host, address);

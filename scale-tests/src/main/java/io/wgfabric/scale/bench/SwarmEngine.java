@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +19,11 @@ final class SwarmEngine implements AutoCloseable {
     /** The default port of a swarm. */
     private static final int PORT = 2377;
 
-    private final LabHost host;
+    private final NamespaceHost host;
     private final Path socket;
     private final Process process;
 
-    private SwarmEngine(LabHost host, Path socket, Process process) {
+    private SwarmEngine(NamespaceHost host, Path socket, Process process) {
         this.host = host;
         this.socket = socket;
         this.process = process;
@@ -39,7 +39,7 @@ final class SwarmEngine implements AutoCloseable {
      *
      * @param folder a folder with a short path, since a socket's path has at most 107 bytes (unix(7))
      */
-    static SwarmEngine start(LabHost host, Path folder, Path log) throws IOException {
+    static SwarmEngine start(NamespaceHost host, Path folder, Path log) throws IOException {
         Path socket = folder.resolve("docker.sock");
         Process process = host.spawn(
                 Map.of(),

@@ -8,8 +8,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class Throughput {
         }
     }
 
-    private void measure(LabNetwork network, FabricNode one, FabricNode other) throws IOException {
+    private void measure(NamespaceNetwork network, FabricNode one, FabricNode other) throws IOException {
         Address byHand = makeByHand(network, one.host(), other.host());
         Map<String, Address> ways = new LinkedHashMap<>();
         ways.put(FABRIC, other.v4());
@@ -96,7 +96,7 @@ public final class Throughput {
     }
 
     /** Returns the bits per second of one TCP connection to a server of iperf3. */
-    static double flow(LabHost from, Address to, int seconds) {
+    static double flow(NamespaceHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
         Shell.Result result = from.run(LIMIT, Map.of(), command);
         if (!result.ok()) {
@@ -111,7 +111,7 @@ public final class Throughput {
     }
 
     /** @return the other end's address */
-    private static Address makeByHand(LabNetwork network, LabHost one, LabHost other) {
+    private static Address makeByHand(NamespaceNetwork network, NamespaceHost one, NamespaceHost other) {
         Address near = Address.parse("192.168.77.1");
         Address far = Address.parse("192.168.77.2");
         String here = make(network, one, near);
@@ -122,7 +122,7 @@ public final class Throughput {
     }
 
     /** @return its public key */
-    private static String make(LabNetwork network, LabHost host, Address address) {
+    private static String make(NamespaceNetwork network, NamespaceHost host, Address address) {
         if (network.kernelHasWireGuard()) {
             host.runChecked("ip", "link", "add", BY_HAND, "type", "wireguard");
         } else {
@@ -136,7 +136,7 @@ public final class Throughput {
         return host.runChecked("wg", "show", BY_HAND, "public-key").out().strip();
     }
 
-    private static void meet(LabHost host, String key, Address address, LabHost at) {
+    private static void meet(NamespaceHost host, String key, Address address, NamespaceHost at) {
         host.runChecked(
                 "wg",
                 "set",

@@ -12,7 +12,7 @@ import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.Links;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -80,7 +80,8 @@ final class Campaign implements AutoCloseable {
                 .withJvmOptions(Shell.args(JvmCommands.FAST_STARTUP, snapshots))
                 .startEmpty());
         for (int i = 0; i < machines; i++) {
-            Links.shrinkBuffers(cluster.fabric.createNode(Role.MGMT).host());
+            LinkFaultInjector.shrinkSendBuffers(
+                    cluster.fabric.createNode(Role.MGMT).host());
         }
         outages = new WriteGaps(() -> faults.get());
         workload = new Workload(cluster, ledger, outages, seed, planned, pause);

@@ -2,7 +2,7 @@ package io.wgfabric.scale.chaos;
 
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.netns.Disks;
+import io.wgfabric.simulation.netns.DiskFaultInjector;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -32,9 +32,9 @@ final class DiskFaults {
     String full(boolean leader) {
         FabricNode host = cluster.victim(leader);
         host.local().logEvent("the disk is full now");
-        Disks.fill(host.host());
+        DiskFaultInjector.fill(host.host());
         stops(host, FULL);
-        Disks.free(host.host());
+        DiskFaultInjector.freeSpace(host.host());
         comesBack(host);
         return "full disk of " + (leader ? "the leader " : "a follower ") + host;
     }
@@ -46,9 +46,9 @@ final class DiskFaults {
     String failing(boolean leader) {
         FabricNode host = cluster.victim(leader);
         host.local().logEvent("the disk fails now");
-        Disks.fail(host.host());
+        DiskFaultInjector.injectError(host.host());
         stops(host, READ_ONLY);
-        Disks.writable(host.host(), false);
+        DiskFaultInjector.setWritable(host.host(), false);
         host.relaunch();
         int status = host.machine().awaitExit();
         boolean said = host.tailOutput(20).stream().anyMatch(line -> line.contains("Read-only file system"));
@@ -56,7 +56,7 @@ final class DiskFaults {
             campaign.ledger.violation(
                     host + " on a read-only disk ended with status " + status + " and said " + host.tailOutput(20));
         }
-        Disks.repair(host.host());
+        DiskFaultInjector.repair(host.host());
         comesBack(host);
         return "failing disk of " + (leader ? "the leader " : "a follower ") + host;
     }

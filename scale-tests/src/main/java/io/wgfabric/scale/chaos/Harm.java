@@ -4,7 +4,7 @@ import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
-import io.wgfabric.simulation.netns.Links.Cut;
+import io.wgfabric.simulation.netns.LinkFaultInjector.BlockedLink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -62,7 +62,7 @@ final class Harm {
             // A machine moves between four networks, and keeps its number in each.
             String[] parts = node.address().toString().split("\\.", -1);
             parts[2] = Integer.toString((Integer.parseInt(parts[2]) + 1) % 4);
-            cluster.fabric.network().move(node.host(), Address.parse(String.join(".", parts)));
+            cluster.fabric.network().changeAddress(node.host(), Address.parse(String.join(".", parts)));
         }
         for (FabricNode node : victims) {
             Stream<String> others =
@@ -82,22 +82,22 @@ final class Harm {
 
     /** Takes machines from the network, and from their clients, without a word to anybody. */
     void pull(Set<FabricNode> victims, Random dice) {
-        victims.forEach(host -> cluster.links.pull(host.host(), true));
+        victims.forEach(host -> cluster.links.setIsolated(host.host(), true));
         sleep(lasting(dice));
-        victims.forEach(host -> cluster.links.pull(host.host(), false));
+        victims.forEach(host -> cluster.links.setIsolated(host.host(), false));
         victims.forEach(host -> cluster.awaitServing(host));
     }
 
     void cutOff(Set<FabricNode> victims, List<FabricNode> members, boolean outgoing, boolean incoming, Random dice) {
-        List<Cut> cuts = new ArrayList<>();
+        List<BlockedLink> cuts = new ArrayList<>();
         for (FabricNode victim : victims) {
             for (FabricNode other : members) {
                 if (!victim.equals(other)) {
                     if (outgoing) {
-                        cuts.add(new Cut(victim.host(), other.host()));
+                        cuts.add(new BlockedLink(victim.host(), other.host()));
                     }
                     if (incoming) {
-                        cuts.add(new Cut(other.host(), victim.host()));
+                        cuts.add(new BlockedLink(other.host(), victim.host()));
                     }
                 }
             }
@@ -112,14 +112,14 @@ final class Harm {
                 members.stream().filter(host -> !host.equals(one)).toList();
         FabricNode other = others.get(dice.nextInt(others.size()));
         cut(
-                List.of(new Cut(one.host(), other.host()), new Cut(other.host(), one.host())),
+                List.of(new BlockedLink(one.host(), other.host()), new BlockedLink(other.host(), one.host())),
                 lasts ? lasting(dice) : 500 + dice.nextInt(8_000));
     }
 
-    private void cut(List<Cut> cuts, int millis) {
-        cluster.links.cut(cuts);
+    private void cut(List<BlockedLink> cuts, int millis) {
+        cluster.links.block(cuts);
         sleep(millis);
-        cluster.links.heal(cuts);
+        cluster.links.unblock(cuts);
     }
 
     private int lasting(Random dice) {
@@ -127,9 +127,9 @@ final class Harm {
     }
 
     void slow(Collection<FabricNode> victims, Random dice) {
-        victims.forEach(host -> cluster.links.slow(host.host(), true));
+        victims.forEach(host -> cluster.links.setDegraded(host.host(), true));
         sleep(1_000 + dice.nextInt(8_000));
-        victims.forEach(host -> cluster.links.slow(host.host(), false));
+        victims.forEach(host -> cluster.links.setDegraded(host.host(), false));
     }
 
     /** Lets the clocks jump while the managers run, and jump back. */

@@ -4,7 +4,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.netns.Links;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Knows which machines of a cluster have a manager now, and changes that as an operator does. Thread-safe. */
 final class Quorum {
     final FabricCluster fabric;
-    final Links links = new Links();
+    final LinkFaultInjector links = new LinkFaultInjector();
     private final List<FabricNode> members = new CopyOnWriteArrayList<>();
 
     Quorum(FabricCluster fabric) {

@@ -3,8 +3,8 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ClockSkewInjector;
-import io.wgfabric.simulation.netns.Disks;
-import io.wgfabric.simulation.netns.Links.Cut;
+import io.wgfabric.simulation.netns.DiskFaultInjector;
+import io.wgfabric.simulation.netns.LinkFaultInjector.BlockedLink;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -126,7 +126,7 @@ final class Suites {
                 new Campaign("disks", SMALL, seed, Duration.ofMinutes(2), Duration.ofMillis(10), SUMMARIES)) {
             List<FabricNode> hosts = campaign.cluster.free();
             List<String> done = new CopyOnWriteArrayList<>();
-            hosts.forEach(host -> Disks.make(host.host()));
+            hosts.forEach(host -> DiskFaultInjector.createDisk(host.host()));
             campaign.start(SMALL, hosts, 2, () -> String.join(", ", done));
             DiskFaults faults = new DiskFaults(campaign);
             for (boolean leader : new boolean[] {true, false}) {
@@ -147,12 +147,12 @@ final class Suites {
             List<FabricNode> hosts = campaign.cluster.free();
             campaign.start(SMALL, hosts, 2, () -> "");
             FabricNode victim = campaign.cluster.victim(false);
-            List<Cut> cuts = hosts.stream()
+            List<BlockedLink> cuts = hosts.stream()
                     .filter(host -> !host.equals(victim))
-                    .map(host -> new Cut(host.host(), victim.host()))
+                    .map(host -> new BlockedLink(host.host(), victim.host()))
                     .toList();
             campaign.outages.restart();
-            campaign.cluster.links.cut(cuts);
+            campaign.cluster.links.block(cuts);
             // The others hear that their connections are closed, and try to connect again.
             String closed = victim.host()
                     .runChecked("ss", "-K", "-t", "state", "established")
@@ -163,7 +163,7 @@ final class Suites {
             Await.sleep(BLACKHOLE);
             campaign.awaitAcknowledged(LEAST_WITH_BLACKHOLE);
             judgeOutage(campaign, "could not be reached");
-            campaign.cluster.links.heal(cuts);
+            campaign.cluster.links.unblock(cuts);
             campaign.conclude();
             campaign.report();
         }
@@ -178,11 +178,11 @@ final class Suites {
             for (boolean ofLeader : new boolean[] {false, true}) {
                 FabricNode victim = campaign.cluster.victim(ofLeader);
                 campaign.outages.restart();
-                campaign.cluster.links.pull(victim.host(), true);
+                campaign.cluster.links.setIsolated(victim.host(), true);
                 Await.sleep(PULLED);
                 String what = ofLeader ? "leaderPulledOutageSeconds" : "followerPulledOutageSeconds";
                 campaign.figure(what, judgeOutage(campaign, ofLeader ? "led and vanished" : "followed and vanished"));
-                campaign.cluster.links.pull(victim.host(), false);
+                campaign.cluster.links.setIsolated(victim.host(), false);
                 campaign.cluster.awaitServing(victim);
             }
             campaign.awaitAcknowledged(LEAST_WITH_PULLS);

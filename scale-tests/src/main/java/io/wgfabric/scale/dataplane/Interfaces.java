@@ -36,7 +36,7 @@ final class Interfaces {
         Set<String> keys = new HashSet<>();
         boolean userspace = false;
         for (String name : NAMES) {
-            Path socket = node.host().sockets().resolve(name + ".sock");
+            Path socket = node.host().socketDirectory().resolve(name + ".sock");
             if (Files.exists(socket)) {
                 userspace = true;
                 keys.addAll(ask(socket));

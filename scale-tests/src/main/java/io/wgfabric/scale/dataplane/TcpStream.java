@@ -3,7 +3,7 @@ package io.wgfabric.scale.dataplane;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class TcpStream implements AutoCloseable {
     static TcpStream between(FabricNode from, FabricNode to, Path folder) {
         TcpStream stream =
                 new TcpStream(folder.resolve("iperf3-" + from + "-" + to + "-" + System.nanoTime() + ".log"));
-        LabHost receiver = to.host();
+        NamespaceHost receiver = to.host();
         stream.processes.add(receiver.spawn(
                 Map.of(),
                 stream.log,

@@ -4,7 +4,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class Keyboard {
     private static final Pattern WAITS = Pattern.compile("(?m)^waiting for .*\\n");
 
     private final String name;
-    private final LabHost host;
+    private final NamespaceHost host;
     private final Path disk;
     private final Path site;
 
@@ -44,7 +44,7 @@ final class Keyboard {
      * @param site the folder that all machines see, with their names, the program, and what is carried from one to the
      *     other
      */
-    Keyboard(String name, LabHost host, Path site) {
+    Keyboard(String name, NamespaceHost host, Path site) {
         this.name = name;
         this.host = host;
         this.site = site;
@@ -76,7 +76,7 @@ final class Keyboard {
         return Printed.of(result.out() + result.err(), result.status());
     }
 
-    LabHost host() {
+    NamespaceHost host() {
         return host;
     }
 

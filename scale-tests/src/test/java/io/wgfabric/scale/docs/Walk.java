@@ -6,8 +6,8 @@ import io.wgfabric.scale.docs.Transcript.Entry;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ final class Walk implements AutoCloseable {
      */
     private static final Duration PATIENCE = Duration.ofSeconds(100);
 
-    private final LabNetwork network = LabNetwork.open(LabNetwork.Layout.ROUTED);
+    private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
     private final Map<String, Keyboard> machines = new LinkedHashMap<>();
     private final Map<String, String> tokens = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
@@ -98,8 +98,8 @@ final class Walk implements AutoCloseable {
 
     /** Gives a machine the same address in 10.78.0.0/16 instead of the one that it had. */
     void move(String name) {
-        LabHost host = machine(name).host();
-        network.move(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
+        NamespaceHost host = machine(name).host();
+        network.changeAddress(host, Address.parse(host.address().toString().replace("10.77.", "10.78.")));
     }
 
     /** A command as it was typed, with today's ids, and its output, with {@code TOKEN} for whatever admits. */

@@ -8,7 +8,7 @@ import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ abstract class AddressTest extends LabTest {
     private static final String NAME = "managers.example";
 
     private final FabricNode manager = fabric.createNode(Role.MGMT);
-    private final List<LabHost> hosts = List.of(manager.host(), host("a"), host("b"));
+    private final List<NamespaceHost> hosts = List.of(manager.host(), host("a"), host("b"));
     private final boolean named;
     private int moves;
 
@@ -36,11 +36,11 @@ abstract class AddressTest extends LabTest {
                 "manager heard, median",
                 "worst");
         this.named = named;
-        hosts.forEach(host -> host.setName(NAME, manager.address()));
+        hosts.forEach(host -> host.setHostsEntry(NAME, manager.address()));
         manager.launch(null, "--advertise", named ? NAME : manager.address().toString());
         manager.awaitReady();
         hosts.stream().skip(1).forEach(fabric::addPeer);
-        countInClear(network.wire(), manager);
+        countInClear(network.backbone(), manager);
     }
 
     @ParameterizedTest
@@ -49,8 +49,8 @@ abstract class AddressTest extends LabTest {
         List<Duration> pairs = new ArrayList<>();
         List<Duration> control = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
-            network.move(fabric.node(moved).host(), Address.parse("203.0.113." + ++moves));
-            hosts.forEach(host -> host.setName(NAME, manager.address()));
+            network.changeAddress(fabric.node(moved).host(), Address.parse("203.0.113." + ++moves));
+            hosts.forEach(host -> host.setHostsEntry(NAME, manager.address()));
             long start = System.nanoTime();
             pairs.add(fabric.awaitMesh().requireComplete().elapsed());
             assertTrue(hearManagers(fabric.nodes()));
@@ -58,6 +58,6 @@ abstract class AddressTest extends LabTest {
         }
         table.row(moved, named, Durations.max(pairs), Durations.median(control), Durations.max(control));
         latencyTarget("reconnect after an address change of " + moved, 10, Durations.max(control));
-        assertEquals(0, network.wire().counted(IN_CLEAR));
+        assertEquals(0, network.backbone().countedPackets(IN_CLEAR));
     }
 }

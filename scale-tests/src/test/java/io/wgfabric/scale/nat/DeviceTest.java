@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -22,7 +22,7 @@ final class DeviceTest extends LabTest {
 
     private final FabricNode db = peer("db");
     private final Address printer = behind(db, "10.3.1.2");
-    private final LabHost phone = host("phone");
+    private final NamespaceHost phone = host("phone");
     private final Address own;
     private final FabricNode gateway;
 
@@ -30,8 +30,8 @@ final class DeviceTest extends LabTest {
         super(1, "story", "measured");
         network.add("public", PUBLIC)
                 .sh("dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/www.example.org/192.0.2.80");
-        LabHost host = host("gw");
-        host.unpack("libc-bin");
+        NamespaceHost host = host("gw");
+        host.installPackage("libc-bin");
         host.sh("echo nameserver $1 >/etc/resolv.conf", PUBLIC);
         gateway = fabric.addPeer(host);
         gateway.runCli("peer", "offer", "hub,0.0.0.0/0,::/0");
@@ -39,12 +39,12 @@ final class DeviceTest extends LabTest {
         fabric.runCliJson("node", "hub", "gw");
         fabric.runCliJson("device", "gateways", "gw");
         route(db, "10.3.1.0/24");
-        phone.unpack("openresolv");
+        phone.installPackage("openresolv");
         wgQuick(phone, deviceFile(phone, "phone.conf", "--tag", "staff"));
         own = addressOf(phone);
     }
 
-    private void reachesAll(LabHost device) {
+    private void reachesAll(NamespaceHost device) {
         await(
                 device + " reaches all",
                 () -> device.reaches(
@@ -77,10 +77,10 @@ final class DeviceTest extends LabTest {
     @Order(2)
     @Test
     void allTrafficOfADeviceWithExitGoesThroughTheGateway() {
-        LabHost web = network.add("web", "192.0.2.80");
+        NamespaceHost web = network.add("web", "192.0.2.80");
         web.nft("table inet only { chain in { type filter hook input priority 0; ip saddr != " + gateway.address()
                 + " drop; }; }");
-        LabHost laptop = host("laptop");
+        NamespaceHost laptop = host("laptop");
         assertFalse(laptop.reaches(web.address()));
         wgQuick(laptop, deviceFile(laptop, "full.conf", "--exit"));
         laptop.awaitPing(web.address());
@@ -90,8 +90,8 @@ final class DeviceTest extends LabTest {
     @Order(3)
     @Test
     void aRouterBringsItsSite_andBothWorkThroughHubs() {
-        LabHost router = host("shop");
-        LabHost till = network.addBehind(router, "till", "10.7.1.2");
+        NamespaceHost router = host("shop");
+        NamespaceHost till = network.addBehind(router, "till", "10.7.1.2");
         wgQuick(router, deviceFile(router, "shop.conf", "--route", "10.7.1.0/24"));
         for (String topology : List.of("mesh", "hub")) {
             fabric.runCliJson("mesh", "set", "--topology", topology);
@@ -105,7 +105,7 @@ final class DeviceTest extends LabTest {
     @Order(4)
     @Test
     void rulesHoldForPacketsFromAndToADevice() {
-        assertTrue(db.host().isRefused(own, PORT));
+        assertTrue(db.host().isConnectionRefused(own, PORT));
         Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}
@@ -114,11 +114,11 @@ final class DeviceTest extends LabTest {
         fabric.runCliJson("policy", "set", policy.toString());
         await(
                 "the gateway and the node filter",
-                () -> !db.host().isRefused(own, PORT) && !phone.isRefused(db.v4(), 22));
-        assertTrue(phone.isRefused(db.v4(), PORT));
-        assertTrue(db.host().isRefused(own, 22));
-        assertFalse(fabric.manager().host().isRefused(own, 22));
-        assertFalse(phone.isRefused(gateway.v4(), PORT));
+                () -> !db.host().isConnectionRefused(own, PORT) && !phone.isConnectionRefused(db.v4(), 22));
+        assertTrue(phone.isConnectionRefused(db.v4(), PORT));
+        assertTrue(db.host().isConnectionRefused(own, 22));
+        assertFalse(fabric.manager().host().isConnectionRefused(own, 22));
+        assertFalse(phone.isConnectionRefused(gateway.v4(), PORT));
         assertFalse(phone.reaches(printer));
         assertEquals(db.v4().toString(), phone.sh("dig +short db.fabric.internal m1.fabric.internal"));
     }
@@ -143,7 +143,7 @@ final class DeviceTest extends LabTest {
         table.row(
                 "a phone is quarantined",
                 await("it is cut off", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
-        LabHost guest = host("guest");
+        NamespaceHost guest = host("guest");
         wgQuick(guest, deviceFile(guest, "guest.conf", "--ttl", "20s"));
         table.row("a new device has an answer", guest.awaitPing(db.v4()));
         await("it has expired", () -> !guest.reaches(db.v4()));

@@ -39,7 +39,7 @@ final class DirectWayTest extends LabTest {
 
     DirectWayTest() {
         super(2, "rule at", "silence; at rest until both know", "direct again after", "on the way back");
-        countInClear(network.wire(), a);
+        countInClear(network.backbone(), a);
     }
 
     @Test
@@ -62,7 +62,7 @@ final class DirectWayTest extends LabTest {
         }
         latencyTarget("failover to a relay, median", 3, Durations.median(silences));
         latencyTarget("failover to a relay, worst", 6, Durations.max(silences));
-        assertEquals(0, network.wire().counted(IN_CLEAR));
+        assertEquals(0, network.backbone().countedPackets(IN_CLEAR));
     }
 
     @Test

@@ -9,7 +9,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.PingStream;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -52,8 +52,8 @@ final class ExitTest extends LabTest {
             """;
 
     private final FabricNode exit = peer("x");
-    private final LabHost web = network.addBehind(exit.host(), "web", WEB.toString());
-    private final LabHost host = host("c");
+    private final NamespaceHost web = network.addBehind(exit.host(), "web", WEB.toString());
+    private final NamespaceHost host = host("c");
     private final String rulesOfBefore = rules();
     private final FabricNode peer;
     private final String ownRules;
@@ -99,13 +99,13 @@ final class ExitTest extends LabTest {
     /** Chooses the exit node. The command returns when the own way is closed, so counting begins there. */
     private Duration choose() {
         peer.runCli("peer", "exit", exit);
-        mark = host.counted("lab-leak");
+        mark = host.countedPackets("lab-leak");
         return awaitOpen();
     }
 
     @AfterEach
     void nothingHasLeaked() {
-        assertEquals(mark, host.counted("lab-leak"));
+        assertEquals(mark, host.countedPackets("lab-leak"));
     }
 
     @Order(1)
@@ -115,7 +115,7 @@ final class ExitTest extends LabTest {
         assertFalse(Await.poll(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
         assertEquals(ownRules, rules());
         table.row("the peer asks for the exit node", choose());
-        assertEquals(0, web.counted("lab-arrivals"));
+        assertEquals(0, web.countedPackets("lab-arrivals"));
     }
 
     @Order(2)
@@ -178,8 +178,8 @@ final class ExitTest extends LabTest {
         await("the rules are as before", () -> rules().equals(ownRules));
         assertTrue(host.sh("ip route get $1", WEB).contains(" dev eth0 "));
         awaitClosed();
-        assertTrue(host.counted("lab-leak") > mark, "packets on the own line are counted");
-        mark = host.counted("lab-leak");
+        assertTrue(host.countedPackets("lab-leak") > mark, "packets on the own line are counted");
+        mark = host.countedPackets("lab-leak");
     }
 
     @Order(8)

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +43,7 @@ final class FeaturesTest extends LabTest {
     }
 
     /** Starts a TCP server that replies with the client's source address. */
-    private void listen(LabHost host, int port) {
+    private void listen(NamespaceHost host, int port) {
         var unused = host.spawn(
                 Map.of(),
                 fabric.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
@@ -55,7 +55,7 @@ final class FeaturesTest extends LabTest {
 
     /** Adds a server that only the given node can reach. */
     private Address serverBehind(FabricNode router, String name, String address) {
-        LabHost server = network.addBehind(router.host(), name, address);
+        NamespaceHost server = network.addBehind(router.host(), name, address);
         listen(server, HTTP);
         return server.address();
     }
@@ -170,7 +170,7 @@ final class FeaturesTest extends LabTest {
     @Order(5)
     @Test
     void spokesConnectThroughTheHub() {
-        LabHost hub = fabric.manager().host();
+        NamespaceHost hub = fabric.manager().host();
         hub.nft(
                 "table inet lab-hub { chain count { type filter hook forward priority -10; tcp dport 5432 counter; }; }");
 
@@ -180,7 +180,7 @@ final class FeaturesTest extends LabTest {
                 "hub topology",
                 await("the spokes drop their direct path", () -> !web.isDirect(db) && !db.isDirect(web)));
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
-        assertTrue(hub.counted("lab-hub") > 0, "the hub forwarded the connection");
+        assertTrue(hub.countedPackets("lab-hub") > 0, "the hub forwarded the connection");
 
         fabric.runCliJson("mesh", "set", "--topology", "mesh");
         table.row("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));

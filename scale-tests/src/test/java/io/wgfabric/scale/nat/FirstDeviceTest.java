@@ -3,7 +3,7 @@ package io.wgfabric.scale.nat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +17,7 @@ final class FirstDeviceTest extends LabTest {
 
     @Test
     void aPhoneFindsTheServerByName() {
-        LabHost phone = host("phone");
+        NamespaceHost phone = host("phone");
         table.row("device add, wg-quick up", Durations.measure(() -> wgQuick(phone, deviceFile(phone, "phone.conf"))));
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
         table.row(

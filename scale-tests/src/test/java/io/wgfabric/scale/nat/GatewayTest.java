@@ -8,7 +8,7 @@ import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ParallelTasks;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,8 +34,8 @@ final class GatewayTest extends LabTest {
     private final FabricNode db = peer("db");
     private final FabricNode first = hub("gw-1");
     private final FabricNode second = hub("gw-2");
-    private final LabHost old = host("old");
-    private final List<LabHost> devices =
+    private final NamespaceHost old = host("old");
+    private final List<NamespaceHost> devices =
             IntStream.range(0, DEVICES).mapToObj(n -> host("phone-" + n)).toList();
 
     GatewayTest() {
@@ -67,11 +67,11 @@ final class GatewayTest extends LabTest {
 
     /** Makes a device's file and returns its section for the server: every second one as wg-easy writes it. */
     private String client(int number, String serverKey) {
-        LabHost device = devices.get(number);
+        NamespaceHost device = devices.get(number);
         String key = device.sh("wg genkey");
         String preshared = number % 2 == 0 ? "PresharedKey = " + device.sh("wg genpsk") + "\n" : "";
         String address = "10.8.0." + (number + 2);
-        device.setName("vpn.example.org", FLOATING);
+        device.setHostsEntry("vpn.example.org", FLOATING);
         wgQuick(device, TestFiles.write(device.disk().resolve("home.conf"), """
                 [Interface]
                 PrivateKey = %s

@@ -8,8 +8,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestFiles;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ abstract class LabTest {
     static final String IN_CLEAR = "lab-clear";
 
     final FabricCluster fabric;
-    final LabNetwork network;
+    final NamespaceNetwork network;
     final Table table;
     private int hosts;
 
@@ -50,7 +50,7 @@ abstract class LabTest {
     }
 
     /** Adds a machine in 198.51.100.0/24, where no manager is. */
-    final LabHost host(String name) {
+    final NamespaceHost host(String name) {
         return network.add(name, "198.51.100." + ++hosts);
     }
 
@@ -60,8 +60,8 @@ abstract class LabTest {
 
     /** Adds a machine without an agent behind a node; it answers that node alone. */
     final Address behind(FabricNode router, String address) {
-        LabHost host = network.addBehind(router.host(), "behind" + ++hosts, address);
-        network.answerRouterAlone(host);
+        NamespaceHost host = network.addBehind(router.host(), "behind" + ++hosts, address);
+        network.restrictToRouter(host);
         return host.address();
     }
 
@@ -89,8 +89,8 @@ abstract class LabTest {
     }
 
     /** Counts the packets of a node's pools that arrive at the wire, or leave a host, outside the fabric's tunnels. */
-    final void countInClear(LabHost host, FabricNode node) {
-        String hook = host == network.wire() ? "prerouting priority -400" : "postrouting priority 400";
+    final void countInClear(NamespaceHost host, FabricNode node) {
+        String hook = host == network.backbone() ? "prerouting priority -400" : "postrouting priority 400";
         host.nft("""
         table inet lab-clear {
           chain seen {
@@ -106,7 +106,7 @@ abstract class LabTest {
     }
 
     /** Adds a device named like a host, and returns its file there. */
-    final Path deviceFile(LabHost host, String file, String... options) {
+    final Path deviceFile(NamespaceHost host, String file, String... options) {
         Path path = host.disk().resolve(file);
         fabric.manager().runCli("device", "add", host.name(), "--out", path, List.of(options));
         return path;
@@ -116,7 +116,7 @@ abstract class LabTest {
      * Brings a file up with wg-quick. Where the host has no resolvconf, a script takes the name server. The older
      * wireguard-go is taken if it is there, since it answers from the address that was asked, as the kernel does.
      */
-    static void wgQuick(LabHost host, Path file) {
+    static void wgQuick(NamespaceHost host, Path file) {
         host.sh("""
                 mkdir -p /run/bin; echo '#!/bin/sh
                 [ $1 != -a ] || cat >/run/resolv.conf' >/run/bin/resolvconf; chmod +x /run/bin/resolvconf
@@ -125,7 +125,7 @@ abstract class LabTest {
                 """, file);
     }
 
-    final Address addressOf(LabHost device) {
+    final Address addressOf(NamespaceHost device) {
         return Address.parse(fabric.runCliJson("node", "show", device.name())
                 .at("/addresses/0")
                 .asString());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -63,8 +63,8 @@ final class NamesTest extends LabTest {
         network.add("public", PUBLIC).sh(serve, "www.example.org", "192.0.2.80");
         db.host().sh(serve, "wiki.corp.example", "10.3.1.80");
         HOSTS.forEach((resolver, script) -> {
-            LabHost host = host("h" + nodes.size());
-            host.unpack(resolver);
+            NamespaceHost host = host("h" + nodes.size());
+            host.installPackage(resolver);
             host.sh(script, PUBLIC);
             await(
                     resolver + " answers",

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.nat;
 
-import static io.wgfabric.simulation.netns.Nat.Mapping.DEPENDENT;
-import static io.wgfabric.simulation.netns.Nat.Mapping.INDEPENDENT;
+import static io.wgfabric.simulation.netns.NatRouter.Mapping.DEPENDENT;
+import static io.wgfabric.simulation.netns.NatRouter.Mapping.INDEPENDENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -9,9 +9,9 @@ import io.wgfabric.api.Address;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.Nat;
-import io.wgfabric.simulation.netns.Nat.Mapping;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.netns.NatRouter.Mapping;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class NatTest extends LabTest {
 
     private static final Duration STAYS = Duration.ofSeconds(20);
 
-    private final List<Nat> nats = new ArrayList<>();
+    private final List<NatRouter> nats = new ArrayList<>();
     private int sites;
 
     NatTest() {
@@ -41,17 +41,17 @@ final class NatTest extends LabTest {
     }
 
     /** @param mapping null for a machine without a NAT */
-    private LabHost site(@Nullable Mapping mapping) {
-        LabHost outside = host("r" + ++sites);
+    private NamespaceHost site(@Nullable Mapping mapping) {
+        NamespaceHost outside = host("r" + ++sites);
         if (mapping == null) {
             return outside;
         }
-        nats.add(Nat.on(outside, mapping, 51_820));
+        nats.add(NatRouter.enable(outside, mapping, 51_820));
         return network.addBehind(outside, "n" + sites, "10.1." + sites + ".2");
     }
 
     /** Lets two peers join, and counts from their first answer until an event is over. The second one begins. */
-    private PingStats meet(String story, LabHost first, LabHost second, Runnable event) {
+    private PingStats meet(String story, NamespaceHost first, NamespaceHost second, Runnable event) {
         FabricNode one = fabric.addPeer(first);
         FabricNode two = fabric.addPeer(second);
         Duration answered = second.awaitPing(one.v4());
@@ -121,8 +121,8 @@ final class NatTest extends LabTest {
 
     @Test
     void anAddressThatChangesCostsNothingThatLasts() {
-        LabHost moving = site(null);
-        Runnable move = disturb(() -> network.move(moving, Address.parse("203.0.113.1")));
+        NamespaceHost moving = site(null);
+        Runnable move = disturb(() -> network.changeAddress(moving, Address.parse("203.0.113.1")));
         latencyTarget(
                 "address change",
                 OUTAGE,
@@ -145,8 +145,8 @@ final class NatTest extends LabTest {
 
     @Test
     void symmetricNatsOfIpv4DoNotMatterWhereThereIsIpv6() {
-        LabHost one = site(DEPENDENT);
-        LabHost other = site(DEPENDENT);
+        NamespaceHost one = site(DEPENDENT);
+        NamespaceHost other = site(DEPENDENT);
         network.addAddress(one, Address.parse("2001:db8:1::" + sites));
         network.addAddress(other, Address.parse("2001:db8:2::" + sites));
         latencyTarget(

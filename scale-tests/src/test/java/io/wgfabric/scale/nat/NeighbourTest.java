@@ -15,7 +15,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -40,8 +40,8 @@ final class NeighbourTest extends LabTest {
     /** A port at which nobody listens. */
     private static final int PORT = 5432;
 
-    private final LabHost server = network.add("vpn", "192.0.2.50");
-    private final LabHost web = network.add("web", "192.0.2.77");
+    private final NamespaceHost server = network.add("vpn", "192.0.2.50");
+    private final NamespaceHost web = network.add("web", "192.0.2.77");
     private final FabricNode other;
 
     NeighbourTest() {
@@ -61,10 +61,11 @@ final class NeighbourTest extends LabTest {
         server.nft(
                 "table ip lab-vpn { chain out { type nat hook postrouting priority 100; oifname eth0 masquerade; }; }");
         server.sh("sysctl -w net.ipv4.ip_forward=1");
-        List.of(network.wire(), server).forEach(host -> countInClear(host, other));
+        List.of(network.backbone(), server).forEach(host -> countInClear(host, other));
         assertFalse(server.reaches(other.v4()));
         assertTrue(
-                server.counted(IN_CLEAR) > 0 && network.wire().counted(IN_CLEAR) > 0, "packets in clear are counted");
+                server.countedPackets(IN_CLEAR) > 0 && network.backbone().countedPackets(IN_CLEAR) > 0,
+                "packets in clear are counted");
     }
 
     /** {@code -Dneighbours=UFW,DOCKER} meets these alone. */
@@ -80,8 +81,8 @@ final class NeighbourTest extends LabTest {
     void nothingIsDownInSilence_andNothingOpen(Neighbour neighbour) {
         neighbour.programs().forEach(program -> assertTrue(Shell.isInstalled(program), program + " is not installed"));
         int number = fabric.peers().size();
-        LabHost host = host("b" + number);
-        neighbour.settings().forEach(settings -> List.of(host, server).forEach(each -> each.copySettings(settings)));
+        NamespaceHost host = host("b" + number);
+        neighbour.settings().forEach(settings -> List.of(host, server).forEach(each -> each.copyEtcEntry(settings)));
         FabricNode node = fabric.addPeer(host);
         Address printer = behind(node, "10.20." + number + ".5");
         route(node, Prefix.of(printer, 24));
@@ -96,7 +97,7 @@ final class NeighbourTest extends LabTest {
 
         String names = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
                 .formatted(host.disk(), host.address(), server.address(), web.address(), POOL);
-        (neighbour.isOnTheLine() ? network.wire() : server).sh(names + neighbour.server());
+        (neighbour.isOnTheLine() ? network.backbone() : server).sh(names + neighbour.server());
         host.sh(names + neighbour.script());
         Await.sleep(Duration.ofSeconds(5));
         boolean well = pass(node.v4(), second, printer) && hearManagers(List.of(node));
@@ -141,7 +142,7 @@ final class NeighbourTest extends LabTest {
                         "sh",
                         "-c",
                         "mount --bind $0 /run/wireguard && exec \"$@\"",
-                        other.host().sockets()));
+                        other.host().socketDirectory()));
         JoinToken token = fabric.createToken(Role.PEER, 1);
         second.launch(token);
         if (network.kernelHasWireGuard()) {
@@ -170,16 +171,16 @@ final class NeighbourTest extends LabTest {
         return Await.poll(
                 HEALING,
                 () -> other.reaches(targets)
-                        && Stream.of(targets).allMatch(target -> other.host().isRefused(target, PORT)));
+                        && Stream.of(targets).allMatch(target -> other.host().isConnectionRefused(target, PORT)));
     }
 
     /** A neighbour that loads all rules anew takes the counter on its machine away; the one on the wire stays. */
-    private long inClear(LabHost host) {
-        return network.wire().counted(IN_CLEAR) + host.counted(IN_CLEAR);
+    private long inClear(NamespaceHost host) {
+        return network.backbone().countedPackets(IN_CLEAR) + host.countedPackets(IN_CLEAR);
     }
 
     /** Returns what {@code fabric doctor} says is wrong on a machine. */
-    private static String doctor(LabHost host) {
+    private static String doctor(NamespaceHost host) {
         return RestClient.parseJson(
                         host.runProgram(List.of("doctor", "-o", "json")).out())
                 .valueStream()

@@ -65,7 +65,7 @@ final class PolicyTest extends LabTest {
         }
 
         boolean connects() {
-            return from.host().isRefused(address, port);
+            return from.host().isConnectionRefused(address, port);
         }
     }
 
@@ -150,7 +150,7 @@ final class PolicyTest extends LabTest {
     @Order(3)
     @Test
     void throughRelays() {
-        network.wire().nft(APART);
+        network.backbone().nft(APART);
         awaitNoneDirect();
         throughAllEvents("relayed");
     }
@@ -160,7 +160,7 @@ final class PolicyTest extends LabTest {
     void throughHubs() {
         fabric.runCliJson("mesh", "set", "--topology", "hub");
         assertTrue(hearManagers(nodes));
-        network.wire().nft("flush ruleset");
+        network.backbone().nft("flush ruleset");
         awaitNoneDirect();
         throughAllEvents("hubs");
     }

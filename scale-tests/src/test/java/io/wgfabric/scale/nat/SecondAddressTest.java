@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,12 +20,12 @@ final class SecondAddressTest extends LabTest {
 
     @Test
     void itAnswersFromThereToAPeerBehindAFirewall() {
-        LabHost twice = host("server");
+        NamespaceHost twice = host("server");
         network.addAddress(twice, FLOATING);
         FabricNode server = fabric.createNode(Role.PEER, twice);
         server.launch(fabric.peerToken(), "--advertise", FLOATING.toString());
         server.awaitReady();
-        LabHost guarded = host("client");
+        NamespaceHost guarded = host("client");
         guarded.nft(
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
         FabricNode client = fabric.addPeer(guarded);

@@ -8,7 +8,7 @@ import io.wgfabric.api.Prefix;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.Shell;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,7 @@ final class SiteTest extends LabTest {
 
     private final FabricNode client = peer("client");
     private final List<FabricNode> routers = new ArrayList<>(List.of(peer("r1"), peer("r2")));
-    private final LabHost lan = host("lan");
+    private final NamespaceHost lan = host("lan");
 
     SiteTest() {
         super(1, "the router", "rounds", "silence: median", "worst", "packets lost at its return");

@@ -17,7 +17,7 @@ import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;
-import io.wgfabric.simulation.netns.LabNetwork;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -193,15 +193,15 @@ public final class FabricCluster implements AutoCloseable {
                 throw new IllegalStateException("this cannot run on " + engine + ": choose on(Engine.NETNS)");
             }
             KernelLimits.warningsFor(managers + peers).forEach(progress);
-            LabNetwork.Layout topology =
-                    routed ? LabNetwork.Layout.ROUTED : LabNetwork.Layout.forHosts(managers + peers);
+            NamespaceNetwork.Topology topology =
+                    routed ? NamespaceNetwork.Topology.ROUTED : NamespaceNetwork.Topology.forHosts(managers + peers);
             TestNetwork network = switch (engine) {
                 case DOCKER -> ContainerNetwork.open(tag, privilege, logDirectory, progress);
-                case NETNS -> LabNetwork.open(topology, logDirectory, progress);
+                case NETNS -> NamespaceNetwork.open(topology, logDirectory, progress);
                 case PROCESS -> TestNetwork.loopback(logDirectory);
             };
-            if (tunnels && network instanceof LabNetwork namespaceNetwork) {
-                progress.accept("nodes use " + namespaceNetwork.provideWireGuard(progress));
+            if (tunnels && network instanceof NamespaceNetwork namespaceNetwork) {
+                progress.accept("nodes use " + namespaceNetwork.ensureWireGuard(progress));
             }
             return new FabricCluster(this, network);
         }
@@ -265,8 +265,8 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /** Returns the network of a namespace-based cluster, so that a test can add routers and other hosts. */
-    public LabNetwork network() {
-        return (LabNetwork) network;
+    public NamespaceNetwork network() {
+        return (NamespaceNetwork) network;
     }
 
     /** Returns all managers, including stopped ones. */

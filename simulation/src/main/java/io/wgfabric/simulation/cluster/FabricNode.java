@@ -11,7 +11,7 @@ import io.wgfabric.simulation.machine.ProcessUsage;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -77,8 +77,8 @@ public final class FabricNode {
     }
 
     /** Returns the node's machine, which must be a network namespace. */
-    public LabHost host() {
-        return (LabHost) machine;
+    public NamespaceHost host() {
+        return (NamespaceHost) machine;
     }
 
     /** Returns the node's underlay address. */

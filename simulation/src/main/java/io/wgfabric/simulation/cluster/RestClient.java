@@ -4,8 +4,8 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.netns.LabHost;
-import io.wgfabric.simulation.netns.Links;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -80,8 +80,8 @@ public final class RestClient {
     RestClient(LocalMachine machine, Path credentialFile, Supplier<List<FabricNode>> managers) {
         this.machine = machine;
         this.managers = managers;
-        if (machine instanceof LabHost host) {
-            Links.giveUpSoon(host);
+        if (machine instanceof NamespaceHost host) {
+            LinkFaultInjector.shortenTcpTimeout(host);
         }
         Process proxy = machine.spawnPiped(JvmCommands.forMainClass(RestProxy.class, credentialFile));
         out = new PrintStream(proxy.getOutputStream(), true, StandardCharsets.UTF_8);

@@ -11,7 +11,7 @@ import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestMachine;
-import io.wgfabric.simulation.netns.LabHost;
+import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -243,7 +243,7 @@ public final class LabScenarios {
         } catch (NodeStartupException e) {
             TestMachine machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
-            if (machine instanceof LabHost host) {
+            if (machine instanceof NamespaceHost host) {
                 report.check(
                         "the refused machine keeps nothing",
                         host.interfaces().size() == 2 && !Files.exists(host.dataDirectory()),

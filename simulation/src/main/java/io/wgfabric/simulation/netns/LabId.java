@@ -6,27 +6,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The beginning of the names of everything that belongs to one lab: the process that made it, and the lab's number in
- * that process. Two labs never share a name.
+ * A unique prefix for the names of one lab's resources. It consists of the creating process's PID and a per-process
+ * sequence number.
  */
 public record LabId(long pid, int number) {
     private static final AtomicInteger NEXT = new AtomicInteger(1);
-    private static final Pattern TEXT = Pattern.compile("fab([0-9]{1,9})n([0-9]{1,6})");
+    private static final Pattern PATTERN = Pattern.compile("fab([0-9]{1,9})n([0-9]{1,6})");
 
-    /** Makes a new one for this process. */
+    /** Returns a new ID for this process. */
     static LabId next() {
         return new LabId(ProcessHandle.current().pid(), NEXT.getAndIncrement());
     }
 
-    /** Reads the beginning of a name; empty if it is not of a lab. */
+    /** Parses a lab ID, or returns empty if the text is not one. */
     static Optional<LabId> parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = PATTERN.matcher(text);
         return matcher.matches()
                 ? Optional.of(new LabId(Long.parseLong(matcher.group(1)), Integer.parseInt(matcher.group(2))))
                 : Optional.empty();
     }
 
-    /** Returns the lab that a network namespace belongs to; empty if it belongs to none. */
+    /** Returns the ID of the lab that owns a network namespace, or empty if no lab does. */
     static Optional<LabId> ofNamespace(String namespace) {
         int dash = namespace.indexOf('-');
         return dash < 0 ? Optional.empty() : parse(namespace.substring(0, dash));

@@ -1,6 +1,6 @@
 /**
- * Networks of Linux network namespaces for tests and demonstrations: nothing of them is visible to the machine that
- * they run on, and nothing of them stays.
+ * Test networks built from Linux network namespaces. They are isolated from the host's network and leave nothing
+ * behind.
  */
 @NullMarked
 package io.wgfabric.simulation.netns;

@@ -1,4 +1,4 @@
-/** Tests of the networks. */
+/** Tests for the test networks built from network namespaces. */
 @NullMarked
 package io.wgfabric.simulation.netns;
 

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class LabNamesTest {
+final class NamespaceNamingTest {
 
     @Test
-    void twoLabsOfOneProcessHaveDifferentNames() {
+    void labIdsAreUniqueWithinProcess() {
         assertNotEquals(LabId.next(), LabId.next());
     }
 
     @Test
-    void aNamespaceTellsItsLab() {
+    void parsesLabIdFromNamespaceName() {
         LabId id = new LabId(4711, 2);
         assertEquals("fab4711n2-p1", id.namespace("p1"));
         assertEquals(Optional.of(id), LabId.ofNamespace("fab4711n2-p1"));
@@ -28,12 +28,12 @@ final class LabNamesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"fab4711n2", "fab-p1", "fabric-p1", "fab4711-p1", "cni-4711", "xfab1n1-p1", "fab1n1x-p1", ""})
-    void whatIsNotOfALabIsLeftAlone(String namespace) {
+    void ignoresUnrelatedNamespaces(String namespace) {
         assertEquals(Optional.empty(), LabId.ofNamespace(namespace));
     }
 
     @Test
-    void interfacesAreReadWithoutTheAddressesOfTheLink() {
+    void parsesInterfacesWithoutLinkLocalAddresses() {
         String json = """
                 [{"ifname":"lo","addr_info":[]},
                  {"ifname":"wgf0","mtu":1420,"addr_info":[

@@ -1,0 +1,79 @@
+package io.wgfabric.simulation.netns;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Injects partitions, packet loss and latency between hosts, without any link state change that the hosts could detect.
+ * Requires nft and tc. Thread-safe.
+ */
+public final class LinkFaultInjector {
+    /** A one-way partition in which {@code to} receives no packets from {@code from}. */
+    public record BlockedLink(NamespaceHost from, NamespaceHost to) {}
+
+    /** Replaces all rules of a host atomically. */
+    private static final String RULES = """
+        table ip lab-links
+        delete table ip lab-links
+        table ip lab-links {
+          chain in { type filter hook input priority 0; %s }
+          chain out { type filter hook output priority 0; %s }
+        }
+        """;
+
+    /** Adds latency with netem, or falls back to a rate limit that queues packets if the kernel lacks netem. */
+    private static final String DELAY_SCRIPT = "tc qdisc replace dev eth0 root netem delay 60ms 40ms"
+            + " || tc qdisc replace dev eth0 root tbf rate 400kbit burst 16kb latency 400ms";
+
+    private final Set<BlockedLink> blockedLinks = new HashSet<>();
+    private final Set<NamespaceHost> isolatedHosts = new HashSet<>();
+    private final Set<NamespaceHost> degradedHosts = new HashSet<>();
+
+    /** Limits TCP send buffers to 64 KiB, so that writes to a dead host block without megabytes of load. */
+    public static void shrinkSendBuffers(NamespaceHost host) {
+        host.sh("echo 4096 16384 65536 >/proc/sys/net/ipv4/tcp_wmem");
+    }
+
+    /**
+     * Makes the host drop unresponsive TCP connections after about 3 s, so that measurements do not include long client
+     * timeouts.
+     */
+    public static void shortenTcpTimeout(NamespaceHost host) {
+        host.sh("echo 3 >/proc/sys/net/ipv4/tcp_retries2");
+    }
+
+    /** Sets whether all traffic to and from a host is dropped, as if a cable behind its switch were unplugged. */
+    public synchronized void setIsolated(NamespaceHost host, boolean isolated) {
+        if (isolated ? isolatedHosts.add(host) : isolatedHosts.remove(host)) {
+            apply(host);
+        }
+    }
+
+    public synchronized void block(List<BlockedLink> links) {
+        blockedLinks.addAll(links);
+        links.stream().map(BlockedLink::to).distinct().forEach(this::apply);
+    }
+
+    public synchronized void unblock(List<BlockedLink> links) {
+        links.forEach(blockedLinks::remove);
+        links.stream().map(BlockedLink::to).distinct().forEach(this::apply);
+    }
+
+    /** Sets whether a host's link has added latency and 8% packet loss. */
+    public synchronized void setDegraded(NamespaceHost host, boolean degraded) {
+        if (degraded ? degradedHosts.add(host) : degradedHosts.remove(host)) {
+            apply(host);
+            host.sh(degraded ? DELAY_SCRIPT : "tc qdisc del dev eth0 root");
+        }
+    }
+
+    private void apply(NamespaceHost host) {
+        StringBuilder inputRules = new StringBuilder(isolatedHosts.contains(host) ? "iifname eth0 drop; " : "");
+        blockedLinks.stream()
+                .filter(link -> link.to() == host)
+                .forEach(link -> inputRules.append("ip saddr " + link.from().address() + " drop; "));
+        inputRules.append(degradedHosts.contains(host) ? "numgen random mod 100 < 8 drop;" : "");
+        host.nft(RULES.formatted(inputRules, isolatedHosts.contains(host) ? "oifname eth0 drop;" : ""));
+    }
+}

@@ -1,0 +1,294 @@
+package io.wgfabric.simulation.netns;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.machine.TestNetwork;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A test network in which each host is a Linux network namespace. The bridge or router also has its own namespace, so
+ * no address, route or interface is added to the real host. Namespaces left behind by a killed process are removed on
+ * the next run.
+ *
+ * <pre>{@code
+ * try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
+ *     NamespaceHost host = network.add("one", "10.77.0.1");
+ *     boolean reachable = host.reaches(network.add("two", "10.77.0.2").address());
+ * }
+ * }</pre>
+ *
+ * <p>Requires root. {@link #unavailableReason} reports missing prerequisites.
+ */
+public final class NamespaceNetwork extends TestNetwork {
+    private static final Prefix SUBNET = Prefix.parse("10.77.0.0/16");
+    private static final Map<String, String> PACKAGES =
+            Map.of("ip", "iproute2", "fping", "fping", "mount", "mount", "setsid", "util-linux");
+    private static final String USERSPACE_VARIABLE = "WG_QUICK_USERSPACE_IMPLEMENTATION";
+
+    /**
+     * The maximum number of hosts on a bridge. A larger full mesh overflows the neighbor table that all namespaces
+     * share.
+     */
+    private static final int MAX_BRIDGE_HOSTS = 30;
+
+    /** How the hosts are connected. */
+    public enum Topology {
+        /** All hosts share one broadcast domain. */
+        BRIDGE,
+        /** Each host has its own link to a router, which scales to many hosts. */
+        ROUTED;
+
+        public static Topology forHosts(int count) {
+            return count <= MAX_BRIDGE_HOSTS ? BRIDGE : ROUTED;
+        }
+    }
+
+    /** The router's end of a host's veth pair. */
+    private record RouterPort(NamespaceHost router, String name) {}
+
+    private final LabId id = LabId.next();
+    private final Topology topology;
+    private final NamespaceHost backbone;
+    private final Map<NamespaceHost, RouterPort> ports = new HashMap<>();
+
+    private NamespaceNetwork(Topology topology, Path logDirectory) {
+        super(logDirectory);
+        this.topology = topology;
+        LabRegistry.add(id, directory());
+        closeOnShutdown();
+        backbone = new NamespaceHost(this, "net", Address.parse("169.254.1.1"));
+        backbone.sh("ip link set lo up");
+        if (topology == Topology.BRIDGE) {
+            backbone.sh("ip link add bridge up type bridge");
+        }
+    }
+
+    /** Returns the reason why network namespaces cannot be used on this host, or empty if they can. */
+    public static Optional<String> unavailableReason() {
+        if (!System.getProperty("os.name", "").startsWith("Linux")) {
+            return Optional.of("network namespaces exist on Linux only");
+        }
+        for (String program : PACKAGES.keySet()) {
+            if (!Shell.isInstalled(program)) {
+                return Optional.of("'" + program + "' is not installed");
+            }
+        }
+        LabId probe = LabId.next();
+        Shell.Result result = Shell.run("ip", "netns", "add", probe.namespace("net"));
+        Shell.run("ip", "netns", "del", probe.namespace("net"));
+        return result.ok() ? Optional.empty() : Optional.of("cannot make network namespaces: " + result.reason());
+    }
+
+    /** Creates a network that writes its logs to {@link #LOGS}. */
+    public static NamespaceNetwork open(Topology topology) {
+        return open(topology, DEFAULT_LOG_DIRECTORY, line -> {});
+    }
+
+    /**
+     * Creates a network. On Debian, installs any missing programs first.
+     *
+     * @param progress receives messages about installed packages and cleanup
+     * @throws LabException if the host or the privileges of this process are insufficient
+     */
+    public static NamespaceNetwork open(Topology topology, Path logDirectory, Consumer<String> progress) {
+        if (!Shell.run("id", "-u").out().strip().equals("0")) {
+            throw new LabException(
+                    "the lab makes network namespaces and WireGuard interfaces and must run as root: use sudo");
+        }
+        DebianPackages.ensureInstalled(PACKAGES, progress);
+        unavailableReason().ifPresent(reason -> {
+            throw new LabException("this machine cannot have the lab: " + reason);
+        });
+        if (removeAbandoned() > 0) {
+            progress.accept("removed the remains of a lab that had been killed");
+        }
+        return new NamespaceNetwork(topology, logDirectory);
+    }
+
+    /**
+     * Removes the resources left behind by killed labs.
+     *
+     * @return the number of labs removed
+     */
+    static int removeAbandoned() {
+        List<LabRegistry.AbandonedLab> abandoned = LabRegistry.abandoned();
+        for (LabRegistry.AbandonedLab lab : abandoned) {
+            NetworkNamespaces.remove(namespaces(lab.id()));
+            TestFiles.deleteRecursively(lab.directory());
+            LabRegistry.remove(lab.id());
+        }
+        return abandoned.size();
+    }
+
+    private static List<String> namespaces(LabId id) {
+        return NetworkNamespaces.list().stream()
+                .filter(name -> LabId.ofNamespace(name).equals(Optional.of(id)))
+                .toList();
+    }
+
+    /**
+     * Installs the WireGuard tools if necessary and returns a description of the implementation that nodes will use.
+     *
+     * @throws LabException if a prerequisite is missing
+     */
+    public String ensureWireGuard(Consumer<String> progress) {
+        DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
+        if (kernelHasWireGuard()) {
+            return "WireGuard of the kernel";
+        }
+        String program = System.getenv().getOrDefault(USERSPACE_VARIABLE, "");
+        if (program.isBlank()) {
+            program = "wireguard-go";
+            DebianPackages.ensureInstalled(Map.of(program, program), progress);
+        } else if (!Shell.isInstalled(program)) {
+            throw new LabException("'" + program + "', which " + USERSPACE_VARIABLE + " names, is not installed");
+        }
+        if (!Files.exists(Path.of("/dev/net/tun"))) {
+            throw new LabException("this kernel has no WireGuard, and /dev/net/tun is missing: load the module tun"
+                    + " (in a container: --device /dev/net/tun)");
+        }
+        return program + ", since this kernel has no WireGuard";
+    }
+
+    public boolean kernelHasWireGuard() {
+        return backbone.run("sh", "-c", "ip link add probe type wireguard && ip link del probe")
+                .ok();
+    }
+
+    @Override
+    public String id() {
+        return id.toString();
+    }
+
+    /** Returns the bridge or router host through which all traffic between the hosts passes. */
+    public NamespaceHost backbone() {
+        return backbone;
+    }
+
+    @Override
+    public NamespaceHost add(String name, Role role, int number) {
+        return add(name, address(SUBNET, role, number).toString());
+    }
+
+    /**
+     * Adds a host to the network.
+     *
+     * @param address an IPv4 address; with {@link Topology#BRIDGE}, all hosts must be in the same /16
+     */
+    public NamespaceHost add(String name, String address) {
+        return addBehind(backbone, name, address);
+    }
+
+    /**
+     * Adds a host that is reachable only through the given router. Use {@link NatRouter} to enable NAT on the router.
+     */
+    public NamespaceHost addBehind(NamespaceHost router, String name, String address) {
+        NamespaceHost host = connect(router, name, Address.parse(address));
+        // The kernel can take a second to detect the carrier and drops packets until then.
+        Await.until(
+                "the line of " + host + " carries",
+                () -> host.sh("ip link show eth0").contains("state UP"));
+        return host;
+    }
+
+    private synchronized NamespaceHost connect(NamespaceHost router, String name, Address address) {
+        requireOpen();
+        NamespaceHost host = new NamespaceHost(this, name, address);
+        RouterPort port = new RouterPort(router, "v" + ports.size());
+        ports.put(host, port);
+        // Run this outside the hosts, because their private /run hides the namespace names.
+        Shell.runChecked(
+                "sh",
+                "-c",
+                "ip -n $0 link add $1 up type veth peer name eth0 netns $2",
+                router.namespace(),
+                port.name(),
+                host.namespace());
+        host.sh("ip link set lo up; ip link set eth0 up");
+        addAddress(host, address);
+        return host;
+    }
+
+    /** Removes the default route of a host behind a router, so that it can reply only to the router. */
+    public void restrictToRouter(NamespaceHost host) {
+        host.sh("ip route del default; ip route add $1 dev eth0", gateway(port(host), true));
+    }
+
+    private synchronized RouterPort port(NamespaceHost host) {
+        return Objects.requireNonNull(ports.get(host), "a host of another network");
+    }
+
+    /**
+     * Returns the gateway address that a router presents to its hosts. It differs from the router's own upstream
+     * gateway.
+     */
+    private String gateway(RouterPort port, boolean v4) {
+        return (v4 ? "169.254.%d.1" : "fd00:169:254:%d::1").formatted(port.router() == backbone ? 1 : 2);
+    }
+
+    /** Adds an address to a host. IPv6 requires {@link Topology#ROUTED} and at most one intermediate router. */
+    public void addAddress(NamespaceHost host, Address address) {
+        RouterPort port = port(host);
+        if (topology == Topology.BRIDGE) {
+            backbone.sh("ip link set $1 master bridge", port.name());
+            host.sh("ip addr add $1/16 dev eth0", address);
+            return;
+        }
+        host.sh("ip addr add $1 dev eth0", address);
+        addRoutes(host, address);
+        if (port.router() != backbone && !address.isV4()) {
+            addRoutes(port.router(), address);
+            // The address appears to be on-link from outside, so the router must proxy NDP for it (RFC 4389).
+            port.router().sh("sysctl -w net.ipv6.conf.eth0.proxy_ndp=1 net.ipv6.neigh.eth0.proxy_delay=0");
+            port.router().sh("ip neigh add proxy $1 dev eth0", address);
+        }
+    }
+
+    /** Adds a route for the address on the host's router, and a default route on the host. */
+    private void addRoutes(NamespaceHost host, Address address) {
+        RouterPort port = port(host);
+        String gateway = gateway(port, address.isV4());
+        String script =
+                "echo 1 >/proc/sys/net/$1/conf/all/forwarding; ip addr replace $2 dev $3; ip route replace $4 dev $3";
+        port.router().sh(script, address.isV4() ? "ipv4" : "ipv6", gateway, port.name(), address);
+        host.sh("ip route replace default via $1 dev eth0 onlink", gateway);
+    }
+
+    /** Replaces a host's address abruptly and without notification, like a DHCP lease change. */
+    public void changeAddress(NamespaceHost host, Address newAddress) {
+        if (topology == Topology.BRIDGE) {
+            // Remove the old address first, because Linux deletes secondary addresses together with the primary one.
+            host.sh("ip addr del $1/16 dev eth0", host.address());
+            addAddress(host, newAddress);
+        } else {
+            addAddress(host, newAddress);
+            host.sh("ip addr del $1/32 dev eth0", host.address());
+            port(host).router().sh("ip route del $1", host.address());
+        }
+        host.setAddress(newAddress);
+    }
+
+    @Override
+    protected void removeMachines() {
+        NetworkNamespaces.remove(namespaces(id));
+        LabRegistry.remove(id);
+    }
+
+    @Override
+    public List<String> leakedResources() {
+        return Shell.args(namespaces(id), super.leakedResources());
+    }
+}

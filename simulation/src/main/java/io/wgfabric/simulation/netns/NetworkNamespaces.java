@@ -1,0 +1,66 @@
+package io.wgfabric.simulation.netns;
+
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Creates, lists and removes Linux network namespaces on this host. */
+final class NetworkNamespaces {
+    private static final Path CONFIG_DIRECTORY = Path.of("/etc/netns");
+
+    private NetworkNamespaces() {}
+
+    /** Returns the names of all network namespaces, including those that do not belong to a lab. */
+    static List<String> list() {
+        return Shell.runChecked("ip", "netns", "list")
+                .out()
+                .lines()
+                .map(line -> line.strip().split(" ", 2)[0])
+                .filter(name -> !name.isEmpty())
+                .toList();
+    }
+
+    static List<ProcessHandle> processes(String namespace) {
+        return Shell.run("ip", "netns", "pids", namespace)
+                .out()
+                .lines()
+                .map(line -> ProcessHandle.of(Long.parseLong(line.strip())))
+                .flatMap(handle -> handle.stream())
+                .toList();
+    }
+
+    /** Creates a namespace with a private {@code /etc/hosts}, which {@code ip netns exec} bind-mounts. */
+    static void add(String namespace) {
+        Shell.runChecked("ip", "netns", "add", namespace);
+        TestFiles.write(CONFIG_DIRECTORY.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+    }
+
+    static void copyEtcEntry(String namespace, String name) {
+        Shell.runChecked(
+                "cp", "-a", "/etc/" + name, CONFIG_DIRECTORY.resolve(namespace).toString());
+    }
+
+    /** Kills all processes in the namespaces. Repeats until none remain, because a process may have just forked. */
+    static void killProcesses(List<String> namespaces) {
+        Await.until("the processes of " + namespaces + " end", () -> {
+            List<ProcessHandle> remaining = namespaces.stream()
+                    .flatMap(namespace -> processes(namespace).stream())
+                    .toList();
+            remaining.forEach(ProcessHandle::destroyForcibly);
+            return remaining.isEmpty();
+        });
+    }
+
+    /** Kills all processes in the namespaces and deletes the namespaces. Idempotent. */
+    static void remove(List<String> namespaces) {
+        killProcesses(namespaces);
+        for (String namespace : namespaces) {
+            Shell.run("ip", "netns", "del", namespace);
+            TestFiles.deleteRecursively(CONFIG_DIRECTORY.resolve(namespace));
+        }
+        // Succeeds only if the directory is empty.
+        var unused = CONFIG_DIRECTORY.toFile().delete();
+    }
+}
