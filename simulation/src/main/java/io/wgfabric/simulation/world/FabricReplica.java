@@ -5,43 +5,43 @@ import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.FabricStateMachine;
 import java.util.function.Supplier;
 
-/** The real machine and codec, used as in {@code ReplicatedFabric}. */
-final class FabricReplica implements WorldReplica {
+/** A simulated replica that runs the real state machine and codec in the same way as {@code ReplicatedFabric}. */
+final class FabricReplica implements SimulatedReplica {
     private final String member;
-    private final FabricCallers fabric;
-    private final RaftChecker raft;
+    private final FabricWorkload workload;
+    private final RaftSafetyChecker raft;
     private FabricState state = FabricState.empty();
 
-    FabricReplica(String member, FabricCallers fabric, RaftChecker raft) {
+    FabricReplica(String member, FabricWorkload workload, RaftSafetyChecker raft) {
         this.member = member;
-        this.fabric = fabric;
+        this.workload = workload;
         this.raft = raft;
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        FabricCallers.Decoded decoded = fabric.decode(command);
+        FabricWorkload.DecodedCommand decoded = workload.decode(command);
         FabricStateMachine.ApplyResult result =
                 FabricStateMachine.apply(state, decoded.envelope(), decoded.fingerprint());
-        byte[] answer = fabric.checker().applied(index, decoded.envelope(), state, result);
+        byte[] response = workload.checker().checkApplied(index, decoded.envelope(), state, result);
         state = result.state();
-        raft.applied(member, index, command, digest());
-        return answer;
+        raft.checkApplied(member, index, command, digest());
+        return response;
     }
 
     @Override
     public Supplier<byte[]> snapshot() {
-        FabricState now = state;
-        return () -> StateCodec.encode(now);
+        FabricState current = state;
+        return () -> StateCodec.encode(current);
     }
 
     @Override
     public void restore(byte[] snapshot) {
         state = StateCodec.decodeState(snapshot);
-        fabric.checker().restored(member, state);
+        workload.checker().checkRestored(member, state);
     }
 
-    /** Returns a hash of the audit chains, which are hashes over all that was ever applied. */
+    /** Returns a hash of the audit chains, which cover every command ever applied. */
     @Override
     public long digest() {
         return (state.audit().lastHash().hashCode() * 31L

@@ -5,28 +5,30 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.core.netmap.Netmap;
 import org.jspecify.annotations.Nullable;
 
-/** The memory, disk and stream of one agent. It must accept and refuse the same as {@code Agent}. */
+/**
+ * A model of one agent's memory, disk and watch stream. It must accept and reject the same netmaps as {@code Agent}.
+ */
 final class SimulatedAgent {
-    private static final long KEY = 0x6a09e667f3bcc909L;
+    private static final long MAC_KEY = 0x6a09e667f3bcc909L;
 
-    /** A configuration with a keyed hash in place of a signature. */
-    record Signed(Netmap netmap, long code) {
-        static Signed of(Netmap netmap) {
-            return new Signed(netmap, code(netmap));
+    /** A netmap with a keyed hash in place of a signature. */
+    record SignedNetmap(Netmap netmap, long mac) {
+        static SignedNetmap of(Netmap netmap) {
+            return new SignedNetmap(netmap, mac(netmap));
         }
 
-        private static long code(Netmap netmap) {
-            return (KEY ^ netmap.revision().number()) * 0x9e3779b97f4a7c15L
+        private static long mac(Netmap netmap) {
+            return (MAC_KEY ^ netmap.revision().number()) * 0x9e3779b97f4a7c15L
                     + netmap.members().size();
         }
 
-        boolean isGenuine() {
-            return code == code(netmap);
+        boolean isAuthentic() {
+            return mac == mac(netmap);
         }
     }
 
-    /** The last line of a stream. */
-    private record Gone(boolean removed, Revision revision) {}
+    /** The final message of a watch stream, which reports that the node was removed or quarantined. */
+    private record EvictionNotice(boolean removed, Revision revision) {}
 
     private final NodeId node;
     private String manager = "";
@@ -34,10 +36,10 @@ final class SimulatedAgent {
     private @Nullable Netmap stored;
     private boolean quarantined;
     private boolean removed;
-    /** The slots of the stream: a newer line takes the place of one that was not sent yet. */
-    private @Nullable Signed slot;
+    /** The stream's single-slot buffers. A newer message replaces one that has not been sent yet. */
+    private @Nullable SignedNetmap pendingNetmap;
 
-    private @Nullable Gone last;
+    private @Nullable EvictionNotice pendingEviction;
 
     SimulatedAgent(NodeId node) {
         this.node = node;
@@ -57,80 +59,80 @@ final class SimulatedAgent {
 
     void watch(String newManager) {
         manager = newManager;
-        broken();
+        resetStream();
     }
 
-    void broken() {
-        slot = null;
-        last = null;
+    void resetStream() {
+        pendingNetmap = null;
+        pendingEviction = null;
     }
 
     void restart() {
         current = stored;
         quarantined = false;
-        broken();
+        resetStream();
     }
 
-    void offer(Signed line) {
-        if (last == null) {
-            slot = line;
+    void offer(SignedNetmap signed) {
+        if (pendingEviction == null) {
+            pendingNetmap = signed;
         }
     }
 
-    void offerGone(boolean wasRemoved, Revision revision) {
-        slot = null;
-        last = new Gone(wasRemoved, revision);
+    void offerEviction(boolean wasRemoved, Revision revision) {
+        pendingNetmap = null;
+        pendingEviction = new EvictionNotice(wasRemoved, revision);
     }
 
-    /** Takes the line that is in the slot. */
-    void hear(Agents agents) {
-        Signed line = slot;
-        Gone gone = last;
-        broken();
-        if (line != null) {
-            accept(line, agents);
-        } else if (gone != null) {
-            gone(gone);
+    /** Receives the pending message from the stream, if any. */
+    void receive(AgentSimulator agents) {
+        SignedNetmap signed = pendingNetmap;
+        EvictionNotice notice = pendingEviction;
+        resetStream();
+        if (signed != null) {
+            accept(signed, agents);
+        } else if (notice != null) {
+            handleEviction(notice);
         }
     }
 
-    private void accept(Signed line, Agents agents) {
-        Netmap offered = line.netmap();
-        Netmap known = current;
-        if (!line.isGenuine()
-                || (known != null && offered.stateVersion().isBefore(known.stateVersion()))
+    private void accept(SignedNetmap signed, AgentSimulator agents) {
+        Netmap offered = signed.netmap();
+        Netmap active = current;
+        if (!signed.isAuthentic()
+                || (active != null && offered.stateVersion().isBefore(active.stateVersion()))
                 || offered.member(node).isEmpty()) {
             return;
         }
-        Netmap before = stored;
-        if (before != null
-                && (offered.epoch() < before.epoch()
-                        || (offered.epoch() == before.epoch()
-                                && offered.revision().isBefore(before.revision())))) {
-            throw new Violation("the agent of " + node + " went back from revision " + before.revision() + " to "
-                    + offered.revision());
+        Netmap previous = stored;
+        if (previous != null
+                && (offered.epoch() < previous.epoch()
+                        || (offered.epoch() == previous.epoch()
+                                && offered.revision().isBefore(previous.revision())))) {
+            throw new InvariantViolationException("the agent of " + node + " went back from revision "
+                    + previous.revision() + " to " + offered.revision());
         }
-        if (!offered.equals(agents.truth(offered.revision().number()))) {
-            throw new Violation("the agent of " + node + " has a configuration of revision " + offered.revision()
-                    + " that was not committed");
+        if (!offered.equals(agents.expectedNetmap(offered.revision().number()))) {
+            throw new InvariantViolationException("the agent of " + node + " has a configuration of revision "
+                    + offered.revision() + " that was not committed");
         }
         stored = offered;
         current = offered;
         quarantined = false;
     }
 
-    private void gone(Gone gone) {
-        Netmap known = current;
-        if (known != null && gone.revision().isBefore(known.revision())) {
-            return; // this manager lags behind
+    private void handleEviction(EvictionNotice notice) {
+        Netmap active = current;
+        if (active != null && notice.revision().isBefore(active.revision())) {
+            return; // the manager is stale
         }
-        removed = gone.removed();
+        removed = notice.removed();
         quarantined = !removed;
     }
 
-    /** Returns whether it has what this newest configuration says, or knows that it has no part in it. */
-    boolean isCurrent(Netmap newest) {
-        Netmap known = current;
-        return newest.member(node).isEmpty() ? quarantined : known != null && known.contentEquals(newest);
+    /** Returns whether the agent has the content of the latest netmap, or knows that it is excluded from it. */
+    boolean isUpToDate(Netmap latest) {
+        Netmap active = current;
+        return latest.member(node).isEmpty() ? quarantined : active != null && active.contentEquals(latest);
     }
 }

@@ -12,19 +12,16 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A simulated directory that keeps the cache apart from the disk. A killed process loses nothing of it; a power failure
- * takes what was not forced: of that, any page may be there or not, and in place of a missing one is what was there
- * before, zeros, or what another file left. A force that fails stores nothing, but the cache takes the data for stored,
- * as Linux does. Of the changes of names since the last sync (made, changed, removed) only the first few survive a
- * power failure, as in a file system with a journal; for the same reason a sync that fails loses no name.
+ * A simulated directory that models the page cache separately from stable storage. A process crash loses nothing. A
+ * power failure may lose any page that was not forced, leaving its old contents, zeros or data from another file. As on
+ * Linux, a failed force stores nothing but marks the pages clean. As in a journaling file system, only a prefix of the
+ * unsynced directory changes (create, rename, delete) survives a power failure, and a failed sync loses none of them.
  */
 final class SimulatedDisk implements Disk {
-    /** The bytes of a page: few, so that one append has several pages. */
-    private static final int PAGE = 64;
+    /** The page size, which is small so that one append spans several pages. */
+    private static final int PAGE_BYTES = 64;
 
-    /**
-     * A file's bytes: what can be read, what is on the disk, and between which positions the cache knows a difference.
-     */
+    /** A file's cached contents, its contents on stable storage, and the dirty range. */
     private static final class Inode {
         byte[] cached = new byte[256];
         int size;
@@ -33,21 +30,21 @@ final class SimulatedDisk implements Disk {
         int dirtyFrom = Integer.MAX_VALUE;
         int dirtyTo;
 
-        void write(int at, ByteBuffer bytes, int count) {
-            if (at + count > cached.length) {
-                cached = Arrays.copyOf(cached, Math.max(2 * cached.length, at + count));
+        void write(int offset, ByteBuffer bytes, int count) {
+            if (offset + count > cached.length) {
+                cached = Arrays.copyOf(cached, Math.max(2 * cached.length, offset + count));
             }
-            bytes.get(cached, at, count);
-            size = Math.max(size, at + count);
-            dirtyFrom = Math.min(dirtyFrom, at);
-            dirtyTo = Math.max(dirtyTo, at + count);
+            bytes.get(cached, offset, count);
+            size = Math.max(size, offset + count);
+            dirtyFrom = Math.min(dirtyFrom, offset);
+            dirtyTo = Math.max(dirtyTo, offset + count);
         }
 
         void force() {
             if (isDirty()) {
                 store(dirtyFrom, dirtyTo);
                 storedSize = Math.max(storedSize, dirtyTo);
-                forget();
+                markClean();
             }
         }
 
@@ -62,8 +59,8 @@ final class SimulatedDisk implements Disk {
             System.arraycopy(cached, from, stored, from, to - from);
         }
 
-        /** Marks all data as stored. */
-        void forget() {
+        /** Marks all pages as clean without writing them. */
+        void markClean() {
             dirtyFrom = Integer.MAX_VALUE;
             dirtyTo = 0;
         }
@@ -74,20 +71,20 @@ final class SimulatedDisk implements Disk {
             }
             cached = Arrays.copyOf(stored, Math.max(256, stored.length));
             size = storedSize;
-            forget();
+            markClean();
         }
 
         private void tear(SplittableRandom random) {
-            int missing = random.nextInt(5); // of four pages
-            boolean strange = random.nextInt(4) == 0;
+            int lossQuarters = random.nextInt(5); // on average, this many of every four pages are lost
+            boolean garbage = random.nextInt(4) == 0;
             int end = random.nextBoolean() ? dirtyTo : dirtyFrom + random.nextInt(dirtyTo - dirtyFrom + 1);
             stored = Arrays.copyOf(stored, Math.max(stored.length, end));
             int next;
             for (int from = dirtyFrom; from < end; from = next) {
-                next = Math.min(end, (from / PAGE + 1) * PAGE);
-                if (random.nextInt(4) >= missing) {
+                next = Math.min(end, (from / PAGE_BYTES + 1) * PAGE_BYTES);
+                if (random.nextInt(4) >= lossQuarters) {
                     store(from, next);
-                } else if (strange) {
+                } else if (garbage) {
                     for (int i = Math.max(from, storedSize); i < next; i++) {
                         stored[i] = (byte) random.nextInt();
                     }
@@ -97,76 +94,76 @@ final class SimulatedDisk implements Disk {
         }
     }
 
-    /** A change of the names that is not synced: a file gets a name, or a name is removed. */
-    private record Renaming(String gone, String made, Inode file) {}
+    /** An unsynced directory change that adds a name, removes a name, or both. */
+    private record DirectoryChange(String removedName, String addedName, Inode file) {}
 
     private final String name;
-    private final Fuse fuse;
-    private final Trace trace;
-    private TreeMap<String, Inode> names = new TreeMap<>();
-    private TreeMap<String, Inode> synced = new TreeMap<>();
-    private final List<Renaming> pending = new ArrayList<>();
-    private int failIn;
-    private int forces;
+    private final CrashTrigger crashTrigger;
+    private final TraceHasher trace;
+    private TreeMap<String, Inode> entries = new TreeMap<>();
+    private TreeMap<String, Inode> syncedEntries = new TreeMap<>();
+    private final List<DirectoryChange> pendingChanges = new ArrayList<>();
+    private int failureCountdown;
+    private int forceCount;
 
-    SimulatedDisk(String name, Fuse fuse, Trace trace) {
+    SimulatedDisk(String name, CrashTrigger crashTrigger, TraceHasher trace) {
         this.name = name;
-        this.fuse = fuse;
+        this.crashTrigger = crashTrigger;
         this.trace = trace;
     }
 
-    /** Makes the n-th change from now fail, as on a disk that is full or broken. */
-    void failIn(int changes) {
-        failIn = changes;
+    /** Makes the n-th modifying operation from now fail, as on a full or faulty disk. */
+    void failAt(int n) {
+        failureCountdown = n;
     }
 
-    int forces() {
-        return forces;
+    int forceCount() {
+        return forceCount;
     }
 
-    /** Simulates a power failure: random numbers decide what is left of the data that was not forced. */
+    /** Simulates a power failure, which loses a random part of the data that was not forced. */
     void losePower(SplittableRandom random) {
-        int kept = random.nextInt(pending.size() + 1);
-        TreeMap<String, Inode> left = synced;
-        for (Renaming change : pending.subList(0, kept)) {
-            left.remove(change.gone());
-            if (!change.made().isEmpty()) {
-                left.put(change.made(), change.file());
+        int survivingChanges = random.nextInt(pendingChanges.size() + 1);
+        TreeMap<String, Inode> recovered = syncedEntries;
+        for (DirectoryChange change : pendingChanges.subList(0, survivingChanges)) {
+            recovered.remove(change.removedName());
+            if (!change.addedName().isEmpty()) {
+                recovered.put(change.addedName(), change.file());
             }
         }
-        pending.clear();
-        left.values().forEach(file -> file.losePower(random));
-        names = left;
-        synced = new TreeMap<>(left);
-        failIn = 0;
+        pendingChanges.clear();
+        recovered.values().forEach(file -> file.losePower(random));
+        entries = recovered;
+        syncedEntries = new TreeMap<>(recovered);
+        failureCountdown = 0;
     }
 
-    /** Runs before each change: the process may end here, or the disk may refuse. */
-    private void change(int what, String file) throws DiskError {
-        fuse.burn();
-        trace.add(what);
+    /** Runs before each modifying operation and injects any scheduled crash or I/O error. */
+    private void beforeWrite(int opcode, String file) throws SimulatedDiskException {
+        crashTrigger.countDown();
+        trace.add(opcode);
         trace.add(file);
-        if (failIn > 0 && --failIn == 0) {
-            throw new DiskError(name + "/" + file + ": input/output error");
+        if (failureCountdown > 0 && --failureCountdown == 0) {
+            throw new SimulatedDiskException(name + "/" + file + ": input/output error");
         }
     }
 
     private Inode find(String file) throws NoSuchFileException {
-        Inode found = names.get(file);
-        if (found == null) {
+        Inode inode = entries.get(file);
+        if (inode == null) {
             throw new NoSuchFileException(name + "/" + file);
         }
-        return found;
+        return inode;
     }
 
     @Override
     public List<String> list() {
-        return new ArrayList<>(names.keySet());
+        return new ArrayList<>(entries.keySet());
     }
 
     @Override
     public boolean exists(String file) {
-        return names.containsKey(file);
+        return entries.containsKey(file);
     }
 
     @Override
@@ -181,29 +178,29 @@ final class SimulatedDisk implements Disk {
 
     @Override
     public byte[] read(String file) throws IOException {
-        Inode found = find(file);
-        return Arrays.copyOf(found.cached, found.size);
+        Inode inode = find(file);
+        return Arrays.copyOf(inode.cached, inode.size);
     }
 
     @Override
     public void read(String file, long position, ByteBuffer into) throws IOException {
-        Inode found = find(file);
-        int count = (int) Math.min(into.remaining(), found.size - position);
+        Inode inode = find(file);
+        int count = (int) Math.min(into.remaining(), inode.size - position);
         if (count > 0) {
-            into.put(found.cached, (int) position, count);
+            into.put(inode.cached, (int) position, count);
         }
     }
 
     @Override
     public File create(String file) throws IOException {
-        change(1, file);
-        if (names.containsKey(file)) {
+        beforeWrite(1, file);
+        if (entries.containsKey(file)) {
             throw new FileAlreadyExistsException(name + "/" + file);
         }
-        Inode made = new Inode();
-        names.put(file, made);
-        pending.add(new Renaming("", file, made));
-        return new OpenFile(file, made, 0);
+        Inode inode = new Inode();
+        entries.put(file, inode);
+        pendingChanges.add(new DirectoryChange("", file, inode));
+        return new OpenFile(file, inode, 0);
     }
 
     @Override
@@ -233,10 +230,10 @@ final class SimulatedDisk implements Disk {
         public void writeTrailer(ByteBuffer bytes) throws IOException {
             int count = bytes.remaining();
             try {
-                change(2, file);
-            } catch (DiskError full) {
+                beforeWrite(2, file);
+            } catch (SimulatedDiskException e) {
                 inode.write(position, bytes, count / 2);
-                throw full;
+                throw e;
             }
             inode.write(position, bytes, count);
         }
@@ -244,50 +241,50 @@ final class SimulatedDisk implements Disk {
         @Override
         public void force(boolean metadata) throws IOException {
             try {
-                change(4, file);
-            } catch (DiskError lost) {
-                inode.forget();
-                throw lost;
+                beforeWrite(4, file);
+            } catch (SimulatedDiskException e) {
+                inode.markClean();
+                throw e;
             }
-            forces++;
+            forceCount++;
             inode.force();
         }
 
         @Override
         public void close() {
-            // nothing is held
+            // Nothing to release.
         }
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
-        change(5, to);
-        Inode moved = find(from);
-        names.remove(from);
-        names.put(to, moved);
-        pending.add(new Renaming(from, to, moved));
+        beforeWrite(5, to);
+        Inode inode = find(from);
+        entries.remove(from);
+        entries.put(to, inode);
+        pendingChanges.add(new DirectoryChange(from, to, inode));
     }
 
     @Override
     public void delete(String file) throws IOException {
-        change(6, file);
-        Inode gone = find(file);
-        names.remove(file);
-        pending.add(new Renaming(file, "", gone));
+        beforeWrite(6, file);
+        Inode inode = find(file);
+        entries.remove(file);
+        pendingChanges.add(new DirectoryChange(file, "", inode));
     }
 
     @Override
     public void sync() throws IOException {
-        change(7, "");
-        if (!pending.isEmpty()) {
-            pending.clear();
-            synced = new TreeMap<>(names);
+        beforeWrite(7, "");
+        if (!pendingChanges.isEmpty()) {
+            pendingChanges.clear();
+            syncedEntries = new TreeMap<>(entries);
         }
     }
 
     @Override
     public void close() {
-        // nothing is held
+        // Nothing to release.
     }
 
     @Override

@@ -10,18 +10,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Carries messages as bytes. Each member has an inbox, from which they come late, twice, or not at all. */
+/** A simulated network that can delay, reorder, duplicate and drop encoded messages. Each member has an inbox. */
 final class SimulatedNetwork {
-    private static final int ROOM = 48;
+    private static final int INBOX_CAPACITY = 48;
 
-    /** A message and who sent it. */
+    /** An encoded message and its sender. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
-    record Flying(String from, byte[] bytes) {
+    record InFlightMessage(String from, byte[] bytes) {
         /**
-         * Returns whether it may arrive twice. Questions and their answers rely on a transport that repeats nothing;
-         * consensus and commands do not.
+         * Returns whether the network may duplicate this message. Consensus messages and commands tolerate duplicates;
+         * queries and their responses assume a transport without them.
          */
-        boolean mayComeTwice() {
+        boolean mayBeDuplicated() {
             return bytes[1] <= 3;
         }
 
@@ -30,11 +30,11 @@ final class SimulatedNetwork {
         }
     }
 
-    private final Trace trace;
-    private final Map<String, List<Flying>> inboxes = new TreeMap<>();
-    private final Set<String> cut = new TreeSet<>();
+    private final TraceHasher trace;
+    private final Map<String, List<InFlightMessage>> inboxes = new TreeMap<>();
+    private final Set<String> blockedLinks = new TreeSet<>();
 
-    SimulatedNetwork(Trace trace) {
+    SimulatedNetwork(TraceHasher trace) {
         this.trace = trace;
     }
 
@@ -46,58 +46,58 @@ final class SimulatedNetwork {
         trace.add(from);
         trace.add(to);
         trace.add(bytes);
-        List<Flying> inbox = inboxes.get(to);
-        if (inbox == null || isCut(from, to)) {
+        List<InFlightMessage> inbox = inboxes.get(to);
+        if (inbox == null || isBlocked(from, to)) {
             return;
         }
-        if (inbox.size() >= ROOM) {
+        if (inbox.size() >= INBOX_CAPACITY) {
             inbox.remove(0);
         }
-        inbox.add(new Flying(from, bytes));
+        inbox.add(new InFlightMessage(from, bytes));
     }
 
-    int waiting(String to) {
-        List<Flying> inbox = inboxes.get(to);
+    int pendingCount(String to) {
+        List<InFlightMessage> inbox = inboxes.get(to);
         return inbox == null ? 0 : inbox.size();
     }
 
     /**
-     * Takes a message for a member: the oldest, or any.
+     * Returns the oldest or a random message from a member's inbox, or null if none is deliverable.
      *
-     * @param senders whose messages may come
-     * @param again whether it stays on its way and comes once more
+     * @param senders the members whose messages may be delivered
+     * @param duplicate whether to leave the message in the inbox so that it is delivered again
      */
-    @Nullable Flying take(String to, Set<String> senders, SplittableRandom random, boolean anyOrder, boolean again) {
-        List<Flying> inbox = inboxes.get(to);
+    @Nullable InFlightMessage poll(String to, Set<String> senders, SplittableRandom random, boolean reorder, boolean duplicate) {
+        List<InFlightMessage> inbox = inboxes.get(to);
         if (inbox == null || inbox.isEmpty()) {
             return null;
         }
-        int start = anyOrder ? random.nextInt(inbox.size()) : 0;
+        int start = reorder ? random.nextInt(inbox.size()) : 0;
         for (int i = start; i < inbox.size(); i++) {
-            Flying flying = inbox.get(i);
-            if (senders.contains(flying.from())) {
-                if (!again || !flying.mayComeTwice()) {
+            InFlightMessage message = inbox.get(i);
+            if (senders.contains(message.from())) {
+                if (!duplicate || !message.mayBeDuplicated()) {
                     inbox.remove(i);
                 }
-                return isCut(flying.from(), to) ? null : flying;
+                return isBlocked(message.from(), to) ? null : message;
             }
         }
         return null;
     }
 
-    boolean isCut(String from, String to) {
-        return !cut.isEmpty() && cut.contains(from + ">" + to);
+    boolean isBlocked(String from, String to) {
+        return !blockedLinks.isEmpty() && blockedLinks.contains(from + ">" + to);
     }
 
-    void cut(String from, String to) {
-        cut.add(from + ">" + to);
+    void block(String from, String to) {
+        blockedLinks.add(from + ">" + to);
     }
 
     void heal() {
-        cut.clear();
+        blockedLinks.clear();
     }
 
-    /** Forgets what is on its way to a member that has gone for good. */
+    /** Discards the inbox of a member that is permanently gone. */
     void remove(String member) {
         inboxes.remove(member);
     }

@@ -27,53 +27,53 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a member's process, from a start to its end: the classes of a real member put together as {@code Member}
- * does, but with one thread that the world lends. {@link #step} must agree with {@code RaftLoop}.
+ * One incarnation of a member's process, from start to crash. It wires up the production classes as {@code Member}
+ * does, but runs them on the simulator's single thread. {@link #step} must be kept consistent with {@code RaftLoop}.
  */
 final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
-    private static final int MAILBOX = 256;
+    private static final int MAILBOX_CAPACITY = 256;
 
-    private final SimulatedMember member;
-    private final World world;
+    private final SimulatedRaftMember member;
+    private final SimulatedCluster cluster;
     private final WriteAheadLog wal;
     private final RaftCore core;
     private final EffectRunner runner;
-    private final RaftMailbox mailbox = new RaftMailbox(MAILBOX);
+    private final RaftMailbox mailbox = new RaftMailbox(MAILBOX_CAPACITY);
     private final PendingProposals requests;
     private final LogApplier applier;
-    private final WorldReplica replica;
-    private final WorldClock clock;
-    private final ArrayDeque<Runnable> writes = new ArrayDeque<>();
+    private final SimulatedReplica replica;
+    private final SimulatedManagerClock clock;
+    private final ArrayDeque<Runnable> snapshotWrites = new ArrayDeque<>();
 
     private long checkedCommit;
     private long checkedTerm;
     private @Nullable VoterConfiguration checkedConfiguration;
-    private boolean led;
-    /** Whether it leads since this step, and has told nobody yet. */
-    private boolean elected;
+    private boolean wasLeader;
+    /** Whether the member became leader in this step and the checker has not been notified yet. */
+    private boolean justElected;
 
     private PendingProposals.@Nullable Leadership leadership;
-    private int sent;
+    private int sentCount;
 
-    SimulatedProcess(SimulatedMember member, World world, long seed) throws IOException {
+    SimulatedProcess(SimulatedRaftMember member, SimulatedCluster cluster, long seed) throws IOException {
         this.member = member;
-        this.world = world;
+        this.cluster = cluster;
         SplittableRandom random = new SplittableRandom(seed);
         wal = WriteAheadLog.open(
-                member.disk(), "world/" + member.id(), world.profile().segmentBytes());
-        if (member.isFounder() && wal.isNew()) {
-            wal.append(List.of(RaftEntry.configuration(1, 1, world.founders())), 1);
+                member.disk(), "world/" + member.id(), cluster.profile().segmentBytes());
+        if (member.shouldBootstrap() && wal.isNew()) {
+            wal.append(List.of(RaftEntry.configuration(1, 1, cluster.initialVoters())), 1);
             wal.saveHardState(new RaftEffects.HardState(1, null));
         }
         PersistentState restored = wal.persistentState();
-        member.found(restored);
-        core = new RaftCore(member.id(), world.profile().settings(), random::nextLong, restored);
-        replica = world.newReplica(member.id());
-        clock = new WorldClock(world, member, this);
+        member.verifyRestored(restored);
+        core = new RaftCore(member.id(), cluster.profile().settings(), random::nextLong, restored);
+        replica = cluster.newReplica(member.id());
+        clock = new SimulatedManagerClock(cluster, member, this);
         requests = new PendingProposals(
                 member.id(),
                 random.nextLong() | 1,
-                world.profile().pending(),
+                cluster.profile().maxPending(),
                 this,
                 mailbox,
                 Runnable::run,
@@ -83,23 +83,23 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
                 replica,
                 requests,
                 wal.snapshots(),
-                world.profile().snapshots().staggeredFor(member.id()),
+                cluster.profile().snapshots().staggeredFor(member.id()),
                 mailbox,
-                writes::add,
+                snapshotWrites::add,
                 core::isSendingSnapshot,
                 member::nanos,
                 SimulatedProcess::fail);
-        runner = new EffectRunner(wal, world.profile().chunkBytes(), this);
+        runner = new EffectRunner(wal, cluster.profile().chunkBytes(), this);
         applier.restore();
         replay();
     }
 
     private void replay() throws IOException {
         RaftEffects effects = core.step(member.now(), List.of());
-        observe(effects);
+        checkStep(effects);
         applier.apply(List.copyOf(effects.committed()));
         effects.committed().clear();
-        long written = carryOut(effects);
+        long written = executeEffects(effects);
         if (written > 0) {
             mailbox.offer(new RaftEvent.LogPersisted(written));
         }
@@ -109,14 +109,14 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         if (cause instanceof RuntimeException unchecked) {
             throw unchecked;
         }
-        throw new Halted(cause);
+        throw new HaltedException(cause);
     }
 
-    /** Thrown when a thread of the process has failed, and with it the process. */
-    static final class Halted extends RuntimeException {
+    /** Thrown when a thread of the simulated process fails, which halts the process. */
+    static final class HaltedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        Halted(Throwable cause) {
+        HaltedException(Throwable cause) {
             super(cause);
         }
     }
@@ -133,11 +133,11 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         return applier;
     }
 
-    WorldReplica replica() {
+    SimulatedReplica replica() {
         return replica;
     }
 
-    WorldClock clock() {
+    SimulatedManagerClock clock() {
         return clock;
     }
 
@@ -145,36 +145,36 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         mailbox.offer(event);
     }
 
-    void receive(SimulatedNetwork.Flying flying) {
-        RaftFrame frame = flying.frame();
+    void receive(SimulatedNetwork.InFlightMessage message) {
+        RaftFrame frame = message.frame();
         if (frame instanceof RaftFrame.ConsensusMessage consensus) {
-            mailbox.offer(new RaftEvent.MessageReceived(flying.from(), consensus.message()));
+            mailbox.offer(new RaftEvent.MessageReceived(message.from(), consensus.message()));
         } else if (frame instanceof RaftFrame.Datagram datagram) {
-            clock.told(flying.from(), datagram);
+            clock.receive(message.from(), datagram);
         } else {
-            requests.handleFrame(flying.from(), frame);
+            requests.handleFrame(message.from(), frame);
         }
     }
 
-    /** Does the work that is due from time to time, whatever comes in. */
+    /** Runs the periodic timers. */
     void tick() {
         requests.tick();
-        if (world.profile().whole()) {
+        if (cluster.profile().fullStack()) {
             clock.tick();
         }
     }
 
-    /** Does what the raft thread does with all waiting events. */
+    /** Processes all pending events, as the Raft thread would. */
     void step() throws IOException {
         List<RaftEvent> batch = new ArrayList<>();
         mailbox.drainTo(batch);
         RaftEffects effects = core.step(member.now(), batch);
-        observe(effects);
-        long written = carryOut(effects);
+        checkStep(effects);
+        long written = executeEffects(effects);
         while (written > 0) {
             effects = core.step(member.now(), List.of(new RaftEvent.LogPersisted(written)));
-            observe(effects);
-            written = carryOut(effects);
+            checkStep(effects);
+            written = executeEffects(effects);
         }
         for (RaftEvent event : batch) {
             if (event instanceof RaftEvent.SnapshotTaken) {
@@ -187,135 +187,142 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         CompletableFuture<Void> unused = applier.submitSnapshot();
     }
 
-    /** Does what the applying thread does with all waiting entries. */
+    /** Applies all pending entries, as the apply thread would. */
     void apply() {
         applier.runPendingTasks();
     }
 
-    /** Does one write for the thread that writes snapshots. */
-    void write() {
-        Runnable write = writes.poll();
+    /** Runs one pending task of the snapshot writer thread. */
+    void writeSnapshot() {
+        Runnable write = snapshotWrites.poll();
         if (write != null) {
             write.run();
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // the same object needs no second look
-    private long carryOut(RaftEffects effects) throws IOException {
-        member.begin(effects);
-        sent = 0;
+    @SuppressWarnings("ReferenceEquality") // an identical object was already checked
+    private long executeEffects(RaftEffects effects) throws IOException {
+        member.setInFlightEffects(effects);
+        sentCount = 0;
         long written = runner.execute(effects, core.commitIndex());
-        leads();
-        promise(effects);
-        if (core.lastIndex() != member.holding().last()) {
-            throw new Violation(member.id() + " has entries to " + core.lastIndex() + " in memory, but to "
-                    + member.holding().last() + " on disk");
+        reportElection();
+        recordDurable(effects);
+        if (core.lastIndex() != member.durable().lastIndex()) {
+            throw new InvariantViolationException(member.id() + " has entries to " + core.lastIndex()
+                    + " in memory, but to " + member.durable().lastIndex() + " on disk");
         }
-        VoterConfiguration inForce = member.holding().configuration();
-        if (inForce != checkedConfiguration && !inForce.equals(core.configuration())) {
-            throw new Violation(member.id() + " counts " + core.configuration() + ", but its log says " + inForce);
+        VoterConfiguration configuration = member.durable().configuration();
+        if (configuration != checkedConfiguration && !configuration.equals(core.configuration())) {
+            throw new InvariantViolationException(
+                    member.id() + " counts " + core.configuration() + ", but its log says " + configuration);
         }
-        checkedConfiguration = inForce;
-        member.begin(null);
+        checkedConfiguration = configuration;
+        member.setInFlightEffects(null);
         return written;
     }
 
     /**
-     * Reports a won election, later than its step. The only voter wins before its vote is on disk: if it ends in
-     * between, nobody was elected.
+     * Reports an election win to the checker after the step's writes. A sole voter wins before its vote is durable, so
+     * a crash in between means that no leader was elected.
      */
-    private void leads() {
-        if (elected) {
-            elected = false;
-            world.raft().leads(member.id(), core);
+    private void reportElection() {
+        if (justElected) {
+            justElected = false;
+            cluster.raftChecker().checkLeader(member.id(), core);
         }
     }
 
-    /** Notes all writes of the step as held, since from here on others are told that they are on disk. */
-    private void promise(RaftEffects effects) {
-        if (sent < Integer.MAX_VALUE) {
-            sent = Integer.MAX_VALUE;
-            member.holding().install(effects.install());
-            member.holding().vote(effects.hardState());
-            member.holding().append(effects.entries());
+    /** Records all writes of the step as durable, because from this point the member acknowledges them to others. */
+    private void recordDurable(RaftEffects effects) {
+        if (sentCount < Integer.MAX_VALUE) {
+            sentCount = Integer.MAX_VALUE;
+            member.durable().install(effects.install());
+            member.durable().recordHardState(effects.hardState());
+            member.durable().append(effects.entries());
         }
     }
 
-    /** Checks a step before anybody hears of it. */
-    private void observe(RaftEffects effects) {
-        RaftChecker checker = world.raft();
-        boolean leads = core.role() == RaftCore.Role.LEADER;
+    /** Checks the invariants of a step before its effects become visible to other members. */
+    private void checkStep(RaftEffects effects) {
+        RaftSafetyChecker checker = cluster.raftChecker();
+        boolean isLeader = core.role() == RaftCore.Role.LEADER;
         if (core.term() < checkedTerm || core.commitIndex() < checkedCommit) {
-            throw new Violation(member.id() + ": term or commit index went back");
+            throw new InvariantViolationException(member.id() + ": term or commit index went back");
         }
-        elected = leads && (!led || core.term() != checkedTerm);
-        if (!leads
-                && (!led || core.term() != checkedTerm)
+        justElected = isLeader && (!wasLeader || core.term() != checkedTerm);
+        if (!isLeader
+                && (!wasLeader || core.term() != checkedTerm)
                 && !effects.earlyMessages().isEmpty()) {
-            // A member that was elected while it is being removed leads until the removal is committed (section 4.2.2).
-            throw new Violation(member.id() + " was elected in term " + core.term() + " and gave up in the same step");
+            // A member elected during its own removal must lead until the removal is committed (section 4.2.2).
+            throw new InvariantViolationException(
+                    member.id() + " was elected in term " + core.term() + " and gave up in the same step");
         }
         for (RaftEntry entry : effects.entries()) {
-            checker.logged(entry, core.termAt(entry.index() - 1));
-            // One step may take a change from the leader of a term and win the election of the next.
-            if (leads && entry.kind() == RaftEntry.Kind.CONFIGURATION && entry.term() == core.term()) {
-                checker.changes(member.id(), entry, member.holding().configurationIndex(), isEstablished());
+            checker.checkLogMatching(entry, core.termAt(entry.index() - 1));
+            // A single step can accept a membership change from one term's leader and win the next election.
+            if (isLeader && entry.kind() == RaftEntry.Kind.CONFIGURATION && entry.term() == core.term()) {
+                checker.checkMembershipChange(
+                        member.id(), entry, member.durable().configurationIndex(), isEstablished());
             }
         }
         if (core.commitIndex() > checkedCommit) {
-            observeCommit(effects, leads || led);
+            checkCommit(effects, isLeader || wasLeader);
         }
         checkedTerm = core.term();
-        led = leads;
+        wasLeader = isLeader;
     }
 
-    private void observeCommit(RaftEffects effects, boolean asLeader) {
-        RaftChecker checker = world.raft();
-        if (asLeader && core.commitIndex() > checker.highest()) {
+    private void checkCommit(RaftEffects effects, boolean asLeader) {
+        RaftSafetyChecker checker = cluster.raftChecker();
+        if (asLeader && core.commitIndex() > checker.commitIndex()) {
             if (core.termAt(core.commitIndex()) != core.term()) {
-                throw new Violation(member.id() + " committed entry " + core.commitIndex() + " of an earlier term");
+                throw new InvariantViolationException(
+                        member.id() + " committed entry " + core.commitIndex() + " of an earlier term");
             }
-            VoterConfiguration inForce = member.holding().configuration();
+            VoterConfiguration configuration = member.durable().configuration();
             for (RaftEntry entry : effects.entries()) {
                 if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
-                    inForce = VoterConfiguration.decode(entry.data());
+                    configuration = VoterConfiguration.decode(entry.data());
                 }
             }
-            Set<String> holders = world.holders(core.commitIndex(), core.termAt(core.commitIndex()));
-            for (long index = checker.highest() + 1; index <= core.commitIndex(); index++) {
-                checker.commits(member.id(), core.entryAt(index), core.term(), inForce, holders);
+            Set<String> holders = cluster.holders(core.commitIndex(), core.termAt(core.commitIndex()));
+            for (long index = checker.commitIndex() + 1; index <= core.commitIndex(); index++) {
+                checker.checkCommit(member.id(), core.entryAt(index), core.term(), configuration, holders);
             }
         }
-        checker.knowsCommitted(member.id(), core, checkedCommit + 1);
+        checker.checkCommitIndex(member.id(), core, checkedCommit + 1);
         checkedCommit = core.commitIndex();
     }
 
-    /** Returns whether it leads and has committed in its term, as it must without any client's help. */
+    /**
+     * Returns whether this member is the leader and has committed an entry in its term, which must happen without
+     * client requests.
+     */
     boolean isEstablished() {
         return core.role() == RaftCore.Role.LEADER && core.termAt(core.commitIndex()) == core.term();
     }
 
     @Override
     public void send(String to, RaftMessage message) {
-        leads();
-        RaftEffects effects = member.unfinished();
-        if (effects != null && sent++ == effects.earlyMessages().size()) {
-            promise(effects);
+        reportElection();
+        RaftEffects effects = member.inFlightEffects();
+        if (effects != null && sentCount++ == effects.earlyMessages().size()) {
+            recordDurable(effects);
         }
         if (message instanceof RaftMessage.VoteRequest request && !request.pre()) {
-            world.raft().voted(member.voter(), request.term(), member.id());
+            cluster.raftChecker().checkVote(member.voterId(), request.term(), member.id());
         } else if (message instanceof RaftMessage.VoteResponse response && response.granted() && !response.pre()) {
-            world.raft().voted(member.voter(), response.term(), to);
+            cluster.raftChecker().checkVote(member.voterId(), response.term(), to);
         } else if (message instanceof RaftMessage.TimeoutNow) {
-            world.raft().handsOver();
+            cluster.raftChecker().recordTransfer();
         }
         send(to, new RaftFrame.ConsensusMessage(message));
     }
 
     @Override
     public boolean send(String to, RaftFrame frame) {
-        member.fuse().burn();
-        world.network().send(member.id(), to, RaftFrame.encode(frame));
+        member.crashTrigger().countDown();
+        cluster.network().send(member.id(), to, RaftFrame.encode(frame));
         return true;
     }
 
@@ -326,10 +333,10 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
 
     @Override
     public void onStateChanged() {
-        PendingProposals.Leadership now = new PendingProposals.Leadership(core.term(), core.leader());
-        if (!now.equals(leadership)) {
-            leadership = now;
-            requests.onLeadershipChanged(now);
+        PendingProposals.Leadership current = new PendingProposals.Leadership(core.term(), core.leader());
+        if (!current.equals(leadership)) {
+            leadership = current;
+            requests.onLeadershipChanged(current);
         }
     }
 
@@ -344,11 +351,11 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     }
 
     @Override
-    public void onQueryResult(RaftEffects.QueryResult answer) {
-        requests.onQueryResult(answer);
+    public void onQueryResult(RaftEffects.QueryResult response) {
+        requests.onQueryResult(response);
     }
 
-    void connected(Set<String> members) {
+    void setConnected(Set<String> members) {
         mailbox.offer(new RaftEvent.ConnectivityChanged(new TreeSet<>(members)));
     }
 

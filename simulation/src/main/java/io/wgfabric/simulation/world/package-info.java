@@ -1,6 +1,7 @@
 /**
- * A whole fabric in one thread, driven by one seed: the real consensus core, log on disk, requests and machine, on a
- * clock, a network and disks that are simulated, with all invariants checked after every step.
+ * A deterministic, single-threaded cluster simulator driven by one seed. It runs the real Raft core, write-ahead log,
+ * request handling and state machine on a simulated clock, network and disks, and checks all invariants after every
+ * step.
  */
 @NullMarked
 package io.wgfabric.simulation.world;

@@ -16,56 +16,56 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The disk of the simulation forgets as real ones do, and the log copes with it. */
+/** Tests that the simulated disk loses data like a real one, and that the write-ahead log tolerates this. */
 class SimulatedDiskTest {
     private static final String FILE = "file";
 
-    private final SimulatedDisk disk = new SimulatedDisk("disk", new Fuse(), new Trace());
+    private final SimulatedDisk disk = new SimulatedDisk("disk", new CrashTrigger(), new TraceHasher());
 
     @Test
-    void powerFailureTakesAnyPageOfWhatWasNotForced_andNothingElse() throws IOException {
-        Set<String> found = new TreeSet<>();
+    void powerFailureLosesOnlyUnforcedPagesInAnyCombination() throws IOException {
+        Set<String> patterns = new TreeSet<>();
         for (int seed = 0; seed < 500; seed++) {
-            SimulatedDisk other = new SimulatedDisk("disk", new Fuse(), new Trace());
-            Disk.File file = other.create(FILE);
+            SimulatedDisk freshDisk = new SimulatedDisk("disk", new CrashTrigger(), new TraceHasher());
+            Disk.File file = freshDisk.create(FILE);
             file.write(ByteBuffer.wrap(new byte[] {1}));
             file.force(true);
-            other.sync();
-            byte[] more = new byte[3 * 64 - 1];
-            Arrays.fill(more, (byte) 1);
-            file.write(ByteBuffer.wrap(more));
-            other.losePower(new SplittableRandom(seed));
-            byte[] left = other.read(FILE);
-            assertEquals(1, left[0]);
-            if (left.length == 3 * 64) {
-                found.add(left[63] + "" + left[64] + left[128]);
+            freshDisk.sync();
+            byte[] unforced = new byte[3 * 64 - 1];
+            Arrays.fill(unforced, (byte) 1);
+            file.write(ByteBuffer.wrap(unforced));
+            freshDisk.losePower(new SplittableRandom(seed));
+            byte[] recovered = freshDisk.read(FILE);
+            assertEquals(1, recovered[0]);
+            if (recovered.length == 3 * 64) {
+                patterns.add(recovered[63] + "" + recovered[64] + recovered[128]);
             }
         }
         for (String pages : List.of("000", "001", "010", "011", "100", "101", "110", "111")) {
-            assertTrue(found.contains(pages), "pages " + pages + " in " + found);
+            assertTrue(patterns.contains(pages), "pages " + pages + " in " + patterns);
         }
     }
 
     @Test
-    void afterAFailedForceTheNextOneStoresNothing() throws IOException {
+    void retryAfterFailedForceDoesNotPersistData() throws IOException {
         Disk.File file = disk.create(FILE);
         disk.sync();
         file.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
-        disk.failIn(1);
-        assertThrows(DiskError.class, () -> file.force(true));
+        disk.failAt(1);
+        assertThrows(SimulatedDiskException.class, () -> file.force(true));
         file.force(true);
         assertEquals(3, disk.size(FILE));
         disk.losePower(new SplittableRandom(1));
         assertEquals(0, disk.size(FILE));
     }
 
-    /** A member halts after a failed sync; the next process reads from the cache what is not on the disk. */
+    /** After a failed sync the member halts, and its next process reads cached data that is not yet on disk. */
     @Test
-    void entryWhoseSyncFailed_isOnTheDiskOnceTheLogWasOpenedAgain() throws IOException {
+    void reopeningLogPersistsEntryWhoseSyncFailed() throws IOException {
         WriteAheadLog wal = open();
         wal.append(List.of(RaftEntry.noop(1, 1)), 0);
-        disk.failIn(2);
-        assertThrows(DiskError.class, () -> wal.append(List.of(RaftEntry.noop(2, 1)), 0));
+        disk.failAt(2);
+        assertThrows(SimulatedDiskException.class, () -> wal.append(List.of(RaftEntry.noop(2, 1)), 0));
         assertEquals(2, open().persistentState().entries().size());
         disk.losePower(new SplittableRandom(1));
         assertEquals(2, open().persistentState().entries().size());
