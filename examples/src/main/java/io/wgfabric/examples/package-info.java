@@ -1,4 +1,4 @@
-/** Applications that embed the library. */
+/** Example applications that embed a manager. */
 @NullMarked
 package io.wgfabric.examples;
 

@@ -20,47 +20,51 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** The shop on Spring Boot, with the routes of {@link ShopOnJdk}. Spring finds the fabric's JSON module by itself. */
+/**
+ * The example shop on Spring Boot, with the same routes as {@link JdkShopApplication}. Spring discovers the library's
+ * Jackson module automatically.
+ */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({FabricOnTomcat.class, ShopOnSpring.Customers.class})
-public class ShopOnSpring {
+@Import({TomcatFabricConfiguration.class, SpringShopApplication.CustomerController.class})
+public class SpringShopApplication {
     public static void main(String[] arguments) {
-        var unused = SpringApplication.run(ShopOnSpring.class, arguments)
+        var unused = SpringApplication.run(SpringShopApplication.class, arguments)
                 .getBean(EmbeddedManager.class)
                 .ready()
                 .thenRun(() -> System.out.println("The shop is open."));
     }
 
-    /** Spring closes it when the application stops. */
+    /** Starts the embedded manager, which Spring closes on shutdown. */
     @Bean
     EmbeddedManager manager() {
-        return BoxShop.startManager();
+        return EdgeBoxShop.startManager();
     }
 
     @RestController
-    static class Customers {
-        private final BoxShop shop;
+    static class CustomerController {
+        private final EdgeBoxShop shop;
 
-        Customers(EmbeddedManager manager) {
-            shop = new BoxShop(manager::fabric, BoxShop.setting("SHOP_KEY"));
+        CustomerController(EmbeddedManager manager) {
+            shop = new EdgeBoxShop(manager::fabric, EdgeBoxShop.requireEnv("SHOP_KEY"));
         }
 
         @PostMapping("/customers/{customer}/orders/{order}/{boxes}")
         CompletionStage<String> sell(
-                @RequestHeader(BoxShop.KEY_HEADER) String key,
+                @RequestHeader(EdgeBoxShop.KEY_HEADER) String key,
                 @PathVariable String customer,
                 @PathVariable String order,
                 @PathVariable int boxes) {
-            return forStaff(key).sell(customer, order, boxes);
+            return requireStaff(key).sell(customer, order, boxes);
         }
 
         @GetMapping("/customers/{customer}/boxes")
-        List<BoxShop.Box> boxes(@RequestHeader(BoxShop.KEY_HEADER) String key, @PathVariable String customer) {
-            return forStaff(key).boxes(customer);
+        List<EdgeBoxShop.BoxSummary> boxes(
+                @RequestHeader(EdgeBoxShop.KEY_HEADER) String key, @PathVariable String customer) {
+            return requireStaff(key).boxes(customer);
         }
 
-        private BoxShop forStaff(String key) {
+        private EdgeBoxShop requireStaff(String key) {
             if (!shop.isStaff(key)) {
                 throw new ResponseStatusException(HttpStatus.FORBIDDEN, "show the shop's key");
             }
@@ -68,8 +72,8 @@ public class ShopOnSpring {
         }
 
         @ExceptionHandler({UnavailableException.class, RejectedException.class, IllegalArgumentException.class})
-        ResponseEntity<String> refuse(RuntimeException failure) {
-            return ResponseEntity.status(BoxShop.statusOf(failure)).body(failure.getMessage());
+        ResponseEntity<String> handleError(RuntimeException failure) {
+            return ResponseEntity.status(EdgeBoxShop.statusOf(failure)).body(failure.getMessage());
         }
     }
 }

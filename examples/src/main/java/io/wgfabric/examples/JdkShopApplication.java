@@ -13,64 +13,65 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The shop on the JDK's own server. Boxes and staff use one port.
+ * The example shop on the JDK's built-in HTTPS server. Edge boxes and staff share one port.
  *
  * <pre>
- * POST /customers/CUSTOMER/orders/ORDER/BOXES    the join token
- * GET  /customers/CUSTOMER/boxes                 names and addresses
+ * POST /customers/CUSTOMER/orders/ORDER/BOXES    returns a join token
+ * GET  /customers/CUSTOMER/boxes                 lists box names and addresses
  * </pre>
  */
-public final class ShopOnJdk {
+public final class JdkShopApplication {
     private static final Pattern SELL = Pattern.compile("POST /customers/([^/]+)/orders/([^/]+)/([0-9]{1,6})");
     private static final Pattern LIST = Pattern.compile("GET /customers/([^/]+)/boxes");
 
-    private final BoxShop shop;
+    private final EdgeBoxShop shop;
 
-    private ShopOnJdk(BoxShop shop) {
+    private JdkShopApplication(EdgeBoxShop shop) {
         this.shop = shop;
     }
 
     public static void main(String[] arguments) throws IOException {
-        // Without this, the JDK's server leaves Nagle's algorithm on, which delays small answers.
+        // The JDK server enables Nagle's algorithm by default, which delays small responses.
         System.setProperty("sun.net.httpserver.nodelay", "true");
-        EmbeddedManager manager = BoxShop.startManager();
+        EmbeddedManager manager = EdgeBoxShop.startManager();
         Runtime.getRuntime().addShutdownHook(new Thread(manager::close));
         HttpsServer server = HttpsServer.create(manager.address(), 1_000);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.setExecutor(Executors.newFixedThreadPool(32));
         server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.createContext(
-                "/customers/", new ShopOnJdk(new BoxShop(manager::fabric, BoxShop.setting("SHOP_KEY")))::serve);
+                "/customers/",
+                new JdkShopApplication(new EdgeBoxShop(manager::fabric, EdgeBoxShop.requireEnv("SHOP_KEY")))::serve);
         server.start();
         var unused = manager.ready().thenRun(() -> System.out.println("The shop is open."));
     }
 
     private void serve(HttpExchange exchange) throws IOException {
-        String asked =
+        String requestLine =
                 exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
-        Matcher sell = SELL.matcher(asked);
-        Matcher list = LIST.matcher(asked);
+        Matcher sell = SELL.matcher(requestLine);
+        Matcher list = LIST.matcher(requestLine);
         try {
-            if (!shop.isStaff(exchange.getRequestHeaders().getFirst(BoxShop.KEY_HEADER))) {
-                answer(exchange, 403, "show the shop's key");
+            if (!shop.isStaff(exchange.getRequestHeaders().getFirst(EdgeBoxShop.KEY_HEADER))) {
+                respond(exchange, 403, "show the shop's key");
             } else if (sell.matches()) {
-                answer(
+                respond(
                         exchange,
                         200,
                         shop.sell(sell.group(1), sell.group(2), Integer.parseInt(sell.group(3)))
                                 .toCompletableFuture()
                                 .join());
             } else if (list.matches()) {
-                answer(exchange, 200, Json.mapper().writeValueAsString(shop.boxes(list.group(1))));
+                respond(exchange, 200, Json.mapper().writeValueAsString(shop.boxes(list.group(1))));
             } else {
-                answer(exchange, 404, "there is no such path");
+                respond(exchange, 404, "there is no such path");
             }
         } catch (RuntimeException e) {
-            answer(exchange, BoxShop.statusOf(e), String.valueOf(e.getMessage()));
+            respond(exchange, EdgeBoxShop.statusOf(e), String.valueOf(e.getMessage()));
         }
     }
 
-    private static void answer(HttpExchange exchange, int status, String text) throws IOException {
+    private static void respond(HttpExchange exchange, int status, String text) throws IOException {
         byte[] body = text.getBytes(StandardCharsets.UTF_8);
         try (exchange) {
             exchange.sendResponseHeaders(status, body.length);

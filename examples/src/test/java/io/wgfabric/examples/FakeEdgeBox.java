@@ -8,12 +8,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Joins as {@code fabric peer join} does, and makes no interface. */
-final class Box {
-    private Box() {}
+/** A simulated edge box that joins like {@code fabric peer join} but creates no interface. */
+final class FakeEdgeBox {
+    private FakeEdgeBox() {}
 
-    static NodeStore join(Path folder, String name, String token) throws IOException {
-        NodeStore store = new NodeStore(folder.resolve(name));
+    static NodeStore join(Path directory, String name, String token) throws IOException {
+        NodeStore store = new NodeStore(directory.resolve(name));
         JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(

@@ -41,17 +41,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
 
-/** Each server in which a manager can be mounted does all that an agent needs. */
+/** Tests that every HTTP server in which a manager can be mounted supports all requests that an agent makes. */
 @Timeout(120)
-class MountsTest {
-    private enum Server {
+class ServerAdaptersTest {
+    private enum ServerType {
         JDK,
         TOMCAT,
         JAVALIN
     }
 
-    private static AutoCloseable mount(Server kind, EmbeddedManager manager) throws IOException {
-        return switch (kind) {
+    private static AutoCloseable mount(ServerType serverType, EmbeddedManager manager) throws IOException {
+        return switch (serverType) {
             case JDK -> {
                 HttpsServer server = HttpsServer.create(manager.address(), 0);
                 server.setHttpsConfigurator(
@@ -62,8 +62,8 @@ class MountsTest {
             }
             case TOMCAT -> {
                 TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory();
-                new FabricOnTomcat().fabricPort(manager).customize(factory);
-                WebServer server = factory.getWebServer(new FabricOnTomcat().fabricServlet(manager));
+                new TomcatFabricConfiguration().fabricPort(manager).customize(factory);
+                WebServer server = factory.getWebServer(new TomcatFabricConfiguration().fabricServlet(manager));
                 server.start();
                 yield server::destroy;
             }
@@ -80,11 +80,11 @@ class MountsTest {
 
     @ParameterizedTest
     @EnumSource
-    void anAgentJoinsFollowsAndRenews(Server kind, @TempDir Path folder) throws Exception {
-        String self = "127.77.1." + (1 + kind.name().length());
-        try (EmbeddedManager manager = EmbeddedManager.builder(folder.resolve("m"), List.of(self), "s".repeat(32))
+    void agentJoinsWatchesAndRenewsCertificate(ServerType serverType, @TempDir Path directory) throws Exception {
+        String self = "127.77.1." + (1 + serverType.name().length());
+        try (EmbeddedManager manager = EmbeddedManager.builder(directory.resolve("m"), List.of(self), "s".repeat(32))
                 .start()) {
-            AutoCloseable server = mount(kind, manager);
+            AutoCloseable server = mount(serverType, manager);
             try (server) {
                 EmbeddedFabric fabric = manager.ready().join();
                 String token = fabric.tokens()
@@ -95,10 +95,10 @@ class MountsTest {
                         .toCompletableFuture()
                         .join()
                         .text();
-                NodeStore box = Box.join(folder, "box-1", token);
+                NodeStore box = FakeEdgeBox.join(directory, "box-1", token);
                 ClusterTrustManager trust = new ClusterTrustManager(
                         box.trustBundle().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
-                Client agent = new Client(
+                TestHttpClient agent = new TestHttpClient(
                         self,
                         TlsContexts.context(
                                 box.tlsKey(),
@@ -110,8 +110,8 @@ class MountsTest {
                         .body()
                         .iterator();
                 assertTrue(lines.next().startsWith("{\"netmap\""));
-                Box.join(folder, "box-2", token);
-                assertTrue(nextNews(lines).contains("box-2"));
+                FakeEdgeBox.join(directory, "box-2", token);
+                assertTrue(nextUpdate(lines).contains("box-2"));
 
                 Bytes request =
                         Certificates.createCsr(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
@@ -124,18 +124,18 @@ class MountsTest {
                 assertEquals(200, agent.status("HEAD", "/v1/status", ""));
                 assertEquals(403, agent.status("GET", "/v1/nodes/box-2", ""));
                 assertEquals(404, agent.status("GET", "/v1/nothing", ""));
-                assertEquals(kind == Server.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
+                assertEquals(serverType == ServerType.JAVALIN ? 200 : 404, agent.status("GET", "/own", ""));
                 assertEquals(413, agent.statusOfOversizedJoin());
-                assertEquals(401, new Client(self, TlsContexts.context(trust)).status("GET", "/v1/status", ""));
+                assertEquals(401, new TestHttpClient(self, TlsContexts.context(trust)).status("GET", "/v1/status", ""));
 
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
-                assertTrue(nextNews(lines).contains("\"gone\""));
+                assertTrue(nextUpdate(lines).contains("\"gone\""));
                 assertTrue(!lines.hasNext(), "the stream ends");
             }
         }
     }
 
-    private static String nextNews(Iterator<String> lines) {
+    private static String nextUpdate(Iterator<String> lines) {
         return Stream.generate(lines::next)
                 .limit(30)
                 .filter(line -> !line.startsWith("{\"ping\""))
@@ -143,18 +143,18 @@ class MountsTest {
                 .orElseThrow();
     }
 
-    private record Client(String host, HttpClient http) {
-        Client(String host, SSLContext tls) {
+    private record TestHttpClient(String host, HttpClient http) {
+        TestHttpClient(String host, SSLContext tls) {
             this(host, HttpClient.newBuilder().sslContext(tls).build());
         }
 
-        <T> HttpResponse<T> send(String method, String path, String body, HttpResponse.BodyHandler<T> answer)
+        <T> HttpResponse<T> send(String method, String path, String body, HttpResponse.BodyHandler<T> bodyHandler)
                 throws Exception {
             return http.send(
                     HttpRequest.newBuilder(URI.create("https://" + host + ":7443" + path))
                             .method(method, BodyPublishers.ofString(body))
                             .build(),
-                    answer);
+                    bodyHandler);
         }
 
         /**

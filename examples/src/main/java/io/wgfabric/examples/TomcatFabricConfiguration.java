@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Mounts the application's {@link EmbeddedManager} bean in Spring Boot's Tomcat. */
 @Configuration(proxyBeanMethods = false)
-class FabricOnTomcat {
+class TomcatFabricConfiguration {
     @Bean
     ServletRegistrationBean<FabricServlet> fabricServlet(EmbeddedManager manager) {
         return new ServletRegistrationBean<>(new FabricServlet(manager.handler()), "/v1/*");
@@ -26,11 +26,11 @@ class FabricOnTomcat {
         return tomcat -> {
             tomcat.setAddress(manager.address().getAddress());
             tomcat.setPort(manager.address().getPort());
-            tomcat.addConnectorCustomizers(connector -> secure(connector, manager.tls()));
+            tomcat.addConnectorCustomizers(connector -> configureTls(connector, manager.tls()));
         };
     }
 
-    private static void secure(Connector connector, ServerTls tls) {
+    private static void configureTls(Connector connector, ServerTls tls) {
         SSLHostConfig host = new SSLHostConfig();
         host.setProtocols("TLSv1.3");
         host.setCertificateVerification("optional");

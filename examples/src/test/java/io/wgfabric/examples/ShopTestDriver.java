@@ -1,0 +1,79 @@
+package io.wgfabric.examples;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+
+/** Starts an example shop as several processes and calls its staff API with curl. */
+final class ShopTestDriver {
+    private static final String STAFF_KEY = "the key of the staff";
+
+    /**
+     * Disables DNS, because the JDK server does a reverse lookup for each client and the test network has no DNS
+     * server.
+     */
+    private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
+
+    private ShopTestDriver() {}
+
+    /**
+     * Starts the shop.
+     *
+     * @param extraEnvironment returns additional environment variables for the member at an address
+     */
+    static FabricCluster start(
+            FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
+        return plan.withEmbeddedApp(
+                        "The shop is open.",
+                        (self, members) -> Shell.args(
+                                "env",
+                                "SHOP_MEMBERS="
+                                        + members.stream()
+                                                .map(Address::toString)
+                                                .collect(Collectors.joining(",")),
+                                "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
+                                "SHOP_KEY=" + STAFF_KEY,
+                                extraEnvironment.apply(self.address()),
+                                JvmCommands.forMainClass(
+                                        Shell.args(JvmCommands.FAST_STARTUP, NO_DNS_OPTION), application)))
+                .start();
+    }
+
+    static Shell.Result request(FabricNode member, String key, String method, String path) {
+        return member.machine()
+                .run(
+                        "curl",
+                        "-ksS",
+                        "--fail-with-body",
+                        "--noproxy",
+                        "*",
+                        "-X",
+                        method,
+                        "-H",
+                        EdgeBoxShop.KEY_HEADER + ": " + key,
+                        "https://" + member.apiAddress() + "/customers/" + path);
+    }
+
+    /** Places an order and retries until it succeeds, as a client would on a 503 during an election. */
+    static String sell(FabricNode member, String customer, String order, int boxes) {
+        return Await.value(
+                member + " sells",
+                () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
+                        .filter(Shell.Result::ok)
+                        .map(Shell.Result::out));
+    }
+
+    static JsonNode boxes(FabricNode member, String customer) {
+        return Json.mapper()
+                .readTree(request(member, STAFF_KEY, "GET", customer + "/boxes").out());
+    }
+}
