@@ -36,80 +36,79 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials and the configuration of a node that was admitted. The request to join is an agent's: a connection to
- * a manager that proves the token's pin, new keys, a certification request; what is left out is the node's folder, so
- * that no disk is measured.
+ * The credentials and initial netmap of a simulated node that has joined the cluster. The node joins like a real agent,
+ * with a CA-pinned connection, new keys and a CSR, but has no data directory, so disk I/O is not measured.
  *
- * @param tls shows the node's certificate, and believes managers of its cluster
- * @param told what the node knows of the configuration that the answer brought
- * @param verified that configuration, of a node that verifies; thousands of them would fill the memory
+ * @param tls presents the node's certificate and trusts the cluster's managers
+ * @param netmapVersion the version of the netmap in the join response
+ * @param verifiedNetmap that netmap, kept only by verifying nodes because thousands of copies would exhaust the heap
  */
 public record JoinedNode(
         Node node,
         SSLContext tls,
         NetmapVerifier verifier,
-        Told told,
-        @Nullable VerifiedNetmap verified) {
+        NetmapVersion netmapVersion,
+        @Nullable VerifiedNetmap verifiedNetmap) {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final InstantSource CLOCK = InstantSource.system();
-    private static final int MAX_TRIES = 20;
+    private static final int MAX_ATTEMPTS = 20;
 
     /**
-     * The pause between two tries to join. To a manager all agents of a machine are one source, of which it takes only
-     * so many newcomers at a time.
+     * The delay between join attempts. All agents on a machine share a source address, and a manager limits concurrent
+     * joins per source.
      */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Lets a node join, and blocks until a manager has admitted it.
+     * Joins a new node and blocks until a manager has admitted it.
      *
-     * @param managers the managers, in the order of asking
-     * @param verifies whether it believes only what is signed
-     * @throws ControlException if it is refused, or nobody answers for long
+     * @param managers the manager addresses, in the order to try them
+     * @param verifySignatures whether the node verifies netmap signatures
+     * @throws ControlException if the join is rejected or all attempts fail
      */
     public static JoinedNode join(
-            String name, String tokenText, List<String> managers, NodeEndpoints endpoints, boolean verifies) {
+            String name, String tokenText, List<String> managers, NodeEndpoints endpoints, boolean verifySignatures) {
         JoinToken token = JoinToken.parseUnverified(tokenText);
-        PinnedTrustManager pin = new PinnedTrustManager(token.cluster(), token.pin(), CLOCK);
-        ControlClient client = new ControlClient(TlsContexts.context(pin), managers, null);
+        PinnedTrustManager pinTrust = new PinnedTrustManager(token.cluster(), token.pin(), CLOCK);
+        ControlClient client = new ControlClient(TlsContexts.context(pinTrust), managers, null);
         KeyPair keys = KeyPairs.generateP256();
-        RequestId request = new RequestId(UUID.randomUUID().toString());
-        JoinResponse answer = insist(
+        RequestId requestId = new RequestId(UUID.randomUUID().toString());
+        JoinResponse response = joinWithRetry(
                 client,
                 new JoinRequest(
-                        request,
+                        requestId,
                         tokenText,
                         Role.PEER,
                         new NodeName(name),
-                        new NodeKeys(publicKey(), publicKey()),
+                        new NodeKeys(randomPublicKey(), randomPublicKey()),
                         endpoints,
                         null,
                         Certificates.createCsr(keys)));
-        X509Certificate authority = pin.pinnedCa();
-        SignedNetmap netmap = answer.signedNetmap();
-        if (authority == null || netmap == null) {
+        X509Certificate ca = pinTrust.pinnedCa();
+        SignedNetmap netmap = response.signedNetmap();
+        if (ca == null || netmap == null) {
             throw new CryptoException("a join was answered without a configuration");
         }
-        TrustBundle authorities = TrustBundle.of(authority).update(answer.authorities(), CLOCK.instant());
+        TrustBundle trustBundle = TrustBundle.of(ca).update(response.authorities(), CLOCK.instant());
         ClusterTrustManager trust =
-                new ClusterTrustManager(() -> authorities, token.cluster(), node -> node.role() == Role.MGMT, CLOCK);
-        ReloadableKeyManager shown =
-                new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(answer.certificate()), authorities);
-        NetmapVerifier verifier = new NetmapVerifier(token.cluster(), () -> authorities, CLOCK);
+                new ClusterTrustManager(() -> trustBundle, token.cluster(), node -> node.role() == Role.MGMT, CLOCK);
+        ReloadableKeyManager keyManager =
+                new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(response.certificate()), trustBundle);
+        NetmapVerifier verifier = new NetmapVerifier(token.cluster(), () -> trustBundle, CLOCK);
         return new JoinedNode(
-                answer.node(),
-                TlsContexts.context(shown, trust),
+                response.node(),
+                TlsContexts.context(keyManager, trust),
                 verifier,
-                Told.of(netmap),
-                verifies ? verifier.verify(netmap, 1) : null);
+                NetmapVersion.of(netmap),
+                verifySignatures ? verifier.verify(netmap, 1) : null);
     }
 
     /**
-     * Sends a request to join until it is answered. A lost answer is asked for again by the same request, or the name
-     * would be taken.
+     * Sends a join request, retrying until a manager responds. Retries reuse the request ID; otherwise, after a lost
+     * response, the node name would already be taken.
      */
-    private static JoinResponse insist(ControlClient client, JoinRequest request) {
-        for (int tries = 1; ; tries++) {
+    private static JoinResponse joinWithRetry(ControlClient client, JoinRequest request) {
+        for (int attempt = 1; ; attempt++) {
             try {
                 return client.call(
                         "POST",
@@ -118,22 +117,21 @@ public record JoinedNode(
                         JoinResponse.class,
                         request.request().text());
             } catch (ControlException e) {
-                if (e.isRejection() || tries == MAX_TRIES) {
+                if (e.isRejection() || attempt == MAX_ATTEMPTS) {
                     throw e;
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
             }
         }
     }
 
-    private static io.wgfabric.api.PublicKey publicKey() {
+    private static io.wgfabric.api.PublicKey randomPublicKey() {
         return PrivateKey.generate(RANDOM).publicKey();
     }
 
-    /** Returns the endpoints of the node with this number: an address of those that are for benchmarks (RFC 2544). */
-    public static NodeEndpoints endpoints(int number, int port) {
-        Address address =
-                Address.parse("198." + (18 + number / 65_536) + "." + number / 256 % 256 + "." + number % 256);
+    /** Returns endpoints for the node with the given index, with an address in the benchmarking range (RFC 2544). */
+    public static NodeEndpoints endpoints(int index, int port) {
+        Address address = Address.parse("198." + (18 + index / 65_536) + "." + index / 256 % 256 + "." + index % 256);
         return new NodeEndpoints(List.of(address), port, port + 1);
     }
 }

@@ -1,7 +1,7 @@
 /**
- * Agents without tunnels, thousands in one process: each joins with a token, has keys, a certificate, a connection and
- * a watch stream of its own, and sends heartbeats, so that managers meet the load of a fabric that is too large for one
- * machine.
+ * Load generators that simulate thousands of agents, without tunnels, in one process. Each agent joins with a token,
+ * has its own keys, certificate, connection and watch stream, and sends heartbeats, so managers see the load of a
+ * cluster too large to run on one machine.
  */
 @NullMarked
 package io.wgfabric.scale.agents;

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.scale.agents.JoinedNode;
-import io.wgfabric.scale.agents.Usage;
+import io.wgfabric.scale.agents.ResourceUsage;
 import io.wgfabric.scale.report.Table;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
@@ -215,13 +215,13 @@ public final class Following {
         ProcessHandle wireGuard = wireGuard();
         rest(SETTLING);
         Duration rest = Duration.ofSeconds(Run.number("seconds", 10));
-        Usage agentBefore = Usage.of(agent);
-        Usage wireGuardBefore = Usage.of(wireGuard);
+        ResourceUsage agentBefore = ResourceUsage.of(agent);
+        ResourceUsage wireGuardBefore = ResourceUsage.of(wireGuard);
         rest(rest);
-        double agentRest = Usage.of(agent).percentSince(agentBefore, rest);
-        double wireGuardRest = Usage.of(wireGuard).percentSince(wireGuardBefore, rest);
-        agentBefore = Usage.of(agent);
-        wireGuardBefore = Usage.of(wireGuard);
+        double agentRest = ResourceUsage.of(agent).cpuPercentSince(agentBefore, rest);
+        double wireGuardRest = ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, rest);
+        agentBefore = ResourceUsage.of(agent);
+        wireGuardBefore = ResourceUsage.of(wireGuard);
         long began = System.nanoTime();
         for (int i = 0; i < measured; i++) {
             if (POLICIES) {
@@ -245,12 +245,12 @@ public final class Following {
             rest(PAUSE);
         }
         Duration took = Duration.ofNanos(System.nanoTime() - began);
-        Usage agentAfter = Usage.of(agent);
+        ResourceUsage agentAfter = ResourceUsage.of(agent);
         double perPercent = took.toNanos() / 1e6 / 100 / measured;
         return new Cost(
                 size,
-                (agentAfter.percentSince(agentBefore, took) - agentRest) * perPercent,
-                (Usage.of(wireGuard).percentSince(wireGuardBefore, took) - wireGuardRest) * perPercent,
+                (agentAfter.cpuPercentSince(agentBefore, took) - agentRest) * perPercent,
+                (ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, took) - wireGuardRest) * perPercent,
                 agentRest,
                 agentAfter.residentMib());
     }

@@ -1,4 +1,4 @@
-/** Managers under the load of many agents. */
+/** Load and denial-of-service tests that run real managers against many simulated agents. */
 @NullMarked
 package io.wgfabric.scale.agents;
 

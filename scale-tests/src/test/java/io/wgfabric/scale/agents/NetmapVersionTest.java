@@ -21,20 +21,20 @@ import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class ToldTest {
+final class NetmapVersionTest {
     private static final ClusterId CLUSTER = ClusterId.of(7);
 
-    private final CertificateAuthority authority =
+    private final CertificateAuthority ca =
             CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
     private final NetmapVerifier verifier =
-            new NetmapVerifier(CLUSTER, () -> TrustBundle.of(authority.certificate()), InstantSource.system());
+            new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system());
 
     private NetmapSigner signer() {
-        KeyPair pair = KeyPairs.generateEd25519();
+        KeyPair keyPair = KeyPairs.generateEd25519();
         return new NetmapSigner(
-                pair.getPrivate(),
-                authority.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), Instant.now()),
-                authority.certificate());
+                keyPair.getPrivate(),
+                ca.issueNetmapSigner(CLUSTER, 1, keyPair.getPublic(), Instant.now()),
+                ca.certificate());
     }
 
     private static Netmap netmap(long revision, int mtu) {
@@ -42,31 +42,34 @@ final class ToldTest {
     }
 
     @Test
-    void isWhatANodeThatVerifiesWouldSay() {
+    void matchesVerifiedNetmap() {
         NetmapSigner signer = signer();
         PublishedNetmap published = PublishedNetmap.of(netmap(41, 1420), signer);
         VerifiedNetmap verified = verifier.verify(published.signed(), 1);
-        assertEquals(new Told(3, 41, verified.signer()), Told.of(published.signed()));
+        assertEquals(new NetmapVersion(3, 41, verified.signer()), NetmapVersion.of(published.signed()));
         assertEquals(
                 "?epoch=3&revision=41&signer=" + verified.signer(),
-                Told.of(published.signed()).query());
+                NetmapVersion.of(published.signed()).toQueryString());
 
         PublishedNetmap next = published.next(netmap(45, 1400), signer);
         assertEquals(1, next.signed().deltas().size());
-        assertEquals(new Told(3, 45, verified.signer()), Told.of(next.signed()));
+        assertEquals(new NetmapVersion(3, 45, verified.signer()), NetmapVersion.of(next.signed()));
         assertEquals(
-                Told.of(next.signed()),
-                Told.of(published.signed()).after(next.signed().deltas().get(0)));
+                NetmapVersion.of(next.signed()),
+                NetmapVersion.of(published.signed())
+                        .afterDelta(next.signed().deltas().get(0)));
     }
 
     @Test
-    void whoHasNothingSaysNothingAndWhoNeedsAFullOneNamesNoSigner() {
-        assertEquals("", Told.NOTHING.query());
-        assertEquals("?epoch=1&revision=2", new Told(1, 2, "s").withoutSigner().query());
+    void queryOmitsMissingVersionAndSigner() {
+        assertEquals("", NetmapVersion.NONE.toQueryString());
+        assertEquals(
+                "?epoch=1&revision=2",
+                new NetmapVersion(1, 2, "s").withoutSigner().toQueryString());
     }
 
     @Test
-    void whatIsNoDeltaIsRefused() {
-        assertThrows(CryptoException.class, () -> Told.NOTHING.after("{\"ping\":4}"));
+    void rejectsMalformedDelta() {
+        assertThrows(CryptoException.class, () -> NetmapVersion.NONE.afterDelta("{\"ping\":4}"));
     }
 }

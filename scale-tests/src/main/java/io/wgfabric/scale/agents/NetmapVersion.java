@@ -1,0 +1,86 @@
+package io.wgfabric.scale.agents;
+
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.netmap.SignedDelta;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Base64;
+
+/**
+ * The netmap version that a simulated agent reports when it opens a watch stream. It is parsed without verifying the
+ * signature, because one process cannot do the verification work of thousands of nodes.
+ *
+ * @param signer the signer's {@code x5t#S256}
+ */
+public record NetmapVersion(long epoch, long revision, String signer) {
+    static final NetmapVersion NONE = new NetmapVersion(0, 0, "");
+
+    private static final String EPOCH_FIELD = "\"epoch\":";
+    private static final String REVISION_FIELD = "\"revision\":";
+
+    /**
+     * The number of Base64 characters of a netmap to decode, a multiple of four. The epoch and revision precede the
+     * member list.
+     */
+    private static final int PREFIX_LENGTH = 400;
+
+    static NetmapVersion of(SignedNetmap signed) {
+        String[] parts = signed.base().split("\\.", -1);
+        String header = new String(Base64.getUrlDecoder().decode(parts[0]), StandardCharsets.UTF_8);
+        String certificate = Json.mapper().readTree(header).path("x5c").path(0).asString("");
+        String payload = parts[1].substring(0, Math.min(PREFIX_LENGTH, parts[1].length()));
+        String prefix = new String(Base64.getUrlDecoder().decode(payload), StandardCharsets.UTF_8);
+        NetmapVersion version = new NetmapVersion(
+                parseLongField(prefix, EPOCH_FIELD), parseLongField(prefix, REVISION_FIELD), thumbprint(certificate));
+        for (String delta : signed.deltas()) {
+            version = version.afterDelta(delta);
+        }
+        return version;
+    }
+
+    /** Returns the JSON of the base netmap, without its deltas. */
+    static String payload(SignedNetmap signed) {
+        return new String(Base64.getUrlDecoder().decode(signed.base().split("\\.", -1)[1]), StandardCharsets.UTF_8);
+    }
+
+    /** Returns the version after applying a delta, given as the raw watch stream line. */
+    NetmapVersion afterDelta(String delta) {
+        String payload = SignedDelta.parse(delta).payload();
+        return new NetmapVersion(parseLongField(payload, EPOCH_FIELD), parseLongField(payload, REVISION_FIELD), signer);
+    }
+
+    private static long parseLongField(String json, String field) {
+        int start = json.indexOf(field) + field.length();
+        int end = start;
+        while (end < json.length() && Character.isDigit(json.charAt(end))) {
+            end++;
+        }
+        if (start < field.length() || end == start) {
+            throw new CryptoException("a configuration does not say which it is");
+        }
+        return Long.parseLong(json, start, end, 10);
+    }
+
+    private static String thumbprint(String certificate) {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256")
+                    .digest(Base64.getDecoder().decode(certificate));
+            return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
+        } catch (GeneralSecurityException e) {
+            throw new CryptoException("there is no SHA-256", e);
+        }
+    }
+
+    String toQueryString() {
+        String signerParameter = signer.isEmpty() ? "" : "&signer=" + signer;
+        return epoch == 0 ? "" : "?epoch=" + epoch + "&revision=" + revision + signerParameter;
+    }
+
+    /** Returns a copy without the signer, which makes the manager send a full netmap. */
+    NetmapVersion withoutSigner() {
+        return new NetmapVersion(epoch, revision, "");
+    }
+}

@@ -1,0 +1,183 @@
+package io.wgfabric.scale.agents;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.scale.report.Series;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Runs the simulated agents of a load test: joins them, submits changes and measures propagation latency. */
+final class SimulatedAgentFleet implements AutoCloseable {
+    /** One in this many agents verifies netmap signatures. */
+    private static final int VERIFY_ONE_IN = 50;
+
+    private static final int FIRST_PORT = 20_000;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofMinutes(3);
+
+    /** The body of a request that updates a node's endpoints. */
+    private record EndpointUpdateRequest(NodeEndpoints endpoints) {}
+
+    private final List<String> managers;
+    private final RunReport report;
+    private final SharedHttp2Client httpClient = new SharedHttp2Client("127.0.0.1");
+    private final ScheduledExecutorService scheduler =
+            Executors.newScheduledThreadPool(2, SimulatedAgentFleet::newDaemonThread);
+    private final List<SimulatedAgent> agents = Collections.synchronizedList(new ArrayList<>());
+    private final AgentCounters counters = new AgentCounters();
+    private int changeCount;
+
+    SimulatedAgentFleet(List<String> managers, RunReport report) {
+        this.managers = List.copyOf(managers);
+        this.report = report;
+    }
+
+    private static Thread newDaemonThread(Runnable task) {
+        Thread thread = new Thread(task, "light-agents");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    AgentCounters counters() {
+        return counters;
+    }
+
+    List<SimulatedAgent> agents() {
+        return List.copyOf(agents);
+    }
+
+    /**
+     * Joins {@code count} agents with bounded concurrency. Each opens its watch stream as soon as it has joined.
+     *
+     * @return the time until the last agent joined
+     */
+    Duration join(int count, String token, int concurrency, Duration timeout) throws InterruptedException {
+        ExecutorService executor = Executors.newFixedThreadPool(concurrency, SimulatedAgentFleet::newDaemonThread);
+        CountDownLatch firstMessages = new CountDownLatch(count);
+        long start = System.nanoTime();
+        try {
+            for (int i = 0; i < count; i++) {
+                int index = i;
+                executor.execute(() -> join(index, token, firstMessages));
+            }
+            executor.shutdown();
+            if (!executor.awaitTermination(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new IllegalStateException(agents.size() + " of " + count + " agents joined in time");
+            }
+        } finally {
+            executor.shutdownNow();
+        }
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+        if (!firstMessages.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+            throw new IllegalStateException(firstMessages.getCount() + " agents heard nothing");
+        }
+        return elapsed;
+    }
+
+    private void join(int index, String token, CountDownLatch firstMessages) {
+        String name = "light-" + (index + 1);
+        report.event(NodeEvent.Kind.STARTED, name);
+        long start = System.nanoTime();
+        List<String> managerOrder = new ArrayList<>(managers);
+        Collections.rotate(managerOrder, index % managers.size());
+        JoinedNode joinedNode = JoinedNode.join(
+                name, token, managerOrder, JoinedNode.endpoints(index, FIRST_PORT), index % VERIFY_ONE_IN == 0);
+        report.series("join: from new keys to the certificate").recordSince(start);
+        report.event(NodeEvent.Kind.JOINED, name);
+        SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
+        agents.add(agent);
+        Series series = report.series("join: from new keys to the first line of the stream");
+        agent.start(() -> {
+            series.recordSince(start);
+            firstMessages.countDown();
+        });
+    }
+
+    /**
+     * Changes one agent's endpoints, retrying until the change is committed, and makes all agents watch for it. Each
+     * call uses the next agent, because a node's endpoint changes are rate-limited.
+     *
+     * @param ackLatency records the acknowledgment latency
+     * @return the {@link System#nanoTime} just before the first request
+     */
+    long changeEndpoints(List<String> targetManagers, Series ackLatency) {
+        JoinedNode node = agents().get(changeCount % agents().size()).joinedNode();
+        changeCount++;
+        NodeEndpoints endpoints = JoinedNode.endpoints(changeCount, FIRST_PORT + 2 * changeCount);
+        String json = Json.mapper().writeValueAsString(endpoints);
+        // Match only a prefix, because a manager may append the node's observed endpoints.
+        agents().forEach(agent -> agent.expect(json.substring(0, json.length() - 1)));
+        ControlClient client = new ControlClient(node.tls(), targetManagers, null);
+        long start = System.nanoTime();
+        putWithRetry(client, "/v1/nodes/" + node.node().id() + "/reach", new EndpointUpdateRequest(endpoints));
+        ackLatency.recordSince(start);
+        return start;
+    }
+
+    private static void putWithRetry(ControlClient client, String path, EndpointUpdateRequest body) {
+        long deadline = System.nanoTime() + COMMIT_TIMEOUT.toNanos();
+        while (true) {
+            try {
+                client.call("PUT", path, body, Void.class);
+                return;
+            } catch (ControlException e) {
+                if (e.isRejection() || System.nanoTime() > deadline) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Waits until every agent has received the last change.
+     *
+     * @param series records each agent's propagation latency
+     * @param sinceNanos the start time for that latency
+     * @return the number of agents that did not receive the change before the timeout
+     */
+    long awaitPropagation(Series series, long sinceNanos, Duration timeout) {
+        List<SimulatedAgent> allAgents = agents();
+        var unused = await(timeout, () -> allAgents.stream().allMatch(agent -> agent.receivedAtNanos() != null));
+        long missed = 0;
+        for (SimulatedAgent agent : allAgents) {
+            Long nanos = agent.receivedAtNanos();
+            if (nanos == null) {
+                missed++;
+            } else {
+                series.record(Duration.ofNanos(nanos - sinceNanos));
+            }
+        }
+        return missed;
+    }
+
+    private static boolean await(Duration timeout, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() > deadline) {
+                return false;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        return true;
+    }
+
+    @Override
+    public void close() {
+        agents().forEach(SimulatedAgent::close);
+        scheduler.shutdownNow();
+        httpClient.close();
+    }
+}

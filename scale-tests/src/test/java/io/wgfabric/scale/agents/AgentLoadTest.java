@@ -1,0 +1,231 @@
+package io.wgfabric.scale.agents;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
+import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.scale.report.Series;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Load test in which many simulated agents join three managers, receive changes, stay idle and reconnect after manager
+ * crashes. The managers are separate processes with the launcher's JVM options; the agents run in this process. The
+ * results are written to {@code target/agents-COUNT/report.html}, even if the test fails.
+ *
+ * <ul>
+ *   <li>{@code -Dfabric.agents=100}: number of agents
+ *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
+ *   <li>{@code -Dfabric.changes=30}: number of netmap changes
+ *   <li>{@code -Dfabric.rest=60}: length of the idle phase in seconds
+ *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
+ * </ul>
+ */
+@Tag("agents")
+final class AgentLoadTest {
+    private static final int MANAGERS = 3;
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(20);
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
+
+    private final int agentCount = Integer.getInteger("fabric.agents", 100);
+    private final int changeCount = Integer.getInteger("fabric.changes", 30);
+    private final RunReport report = new RunReport(MANAGERS + " managers and " + agentCount + " light agents");
+
+    /** Installs native cryptography, as managers do, so that this process leaves more CPU time to them. */
+    @BeforeAll
+    static void useNativeCrypto() {
+        NativeCrypto.install();
+    }
+
+    @AfterEach
+    void writeReport() throws IOException {
+        report.machine();
+        System.out.println(report.write(outputDirectory()));
+    }
+
+    @Test
+    void agentsJoinAndReceiveUpdatesAcrossManagerCrashes() throws Exception {
+        List<String> jvmOptions = List.of(
+                "-XX:+UseSerialGC", "-Xmx" + System.getProperty("fabric.heap", "256m"), "-XX:+ExitOnOutOfMemoryError");
+        try (FabricCluster cluster = FabricCluster.of(3, 0)
+                        .withEngine(FabricCluster.Engine.PROCESS)
+                        .withJvmOptions(jvmOptions)
+                        .start();
+                SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
+            reportHeap(cluster, "without agents");
+            join(fleet, cluster.createToken(Role.PEER, 0).text());
+            CpuSample activeCpu = publishChanges(fleet, cluster);
+            CpuSample idleCpu = measureIdle(fleet, cluster);
+            report.fact(
+                    "all managers",
+                    "processor time of a change, for each watcher",
+                    activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount,
+                    "µs");
+            reportHeap(cluster, "with agents");
+            killAndRestart(
+                    fleet,
+                    cluster,
+                    "the leader is killed",
+                    List.of(cluster.managers().indexOf(cluster.leader())));
+            killAndRestart(fleet, cluster, "all managers are killed", List.of(0, 1, 2));
+            reportCounters(fleet);
+        }
+    }
+
+    private void join(SimulatedAgentFleet fleet, String token) throws InterruptedException {
+        Duration elapsed = fleet.join(agentCount, token, Integer.getInteger("fabric.joining", 16), JOIN_TIMEOUT);
+        report.headline("agents joined", agentCount, "");
+        report.headline("joins a second", agentCount / seconds(elapsed), "/s");
+        report.headline("until the last had joined", seconds(elapsed), "s");
+        Set<Address> addresses = new TreeSet<>();
+        fleet.agents()
+                .forEach(agent -> addresses.addAll(agent.joinedNode().node().addresses()));
+        assertEquals(2L * agentCount, addresses.size());
+    }
+
+    /** The CPU time that all managers used during an interval. */
+    private record CpuSample(Duration cpu, Duration elapsed) {
+        static CpuSample since(List<ResourceUsage> before, List<ResourceUsage> after, long startNanos) {
+            Duration cpu = Duration.ZERO;
+            for (int i = 0; i < MANAGERS; i++) {
+                cpu = cpu.plus(after.get(i).cpuTime()).minus(before.get(i).cpuTime());
+            }
+            return new CpuSample(cpu, Duration.ofNanos(System.nanoTime() - startNanos));
+        }
+
+        /** Returns the CPU time in excess of what idle managers would have used in the same interval. */
+        Duration excessOver(CpuSample idle) {
+            double idleRate = (double) idle.cpu.toNanos() / idle.elapsed.toNanos();
+            return cpu.minus(Duration.ofNanos((long) (idleRate * elapsed.toNanos())));
+        }
+    }
+
+    /** Makes changes through each manager in turn, waiting for every agent to receive one before making the next. */
+    private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
+        List<String> apis = cluster.apiAddresses();
+        Series acknowledged = report.series("change: acknowledged");
+        Series propagation = report.series("change: from asking to each agent");
+        List<ProcessHandle> processes = processes(cluster);
+        List<ResourceUsage> before = ResourceUsage.of(processes);
+        long start = System.nanoTime();
+        for (int i = 0; i < changeCount; i++) {
+            long requestedAt = fleet.changeEndpoints(List.of(apis.get(i % MANAGERS)), acknowledged);
+            assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
+        }
+        return CpuSample.since(before, ResourceUsage.of(processes), start);
+    }
+
+    /** Returns the manager processes, followed by this process, which simulates all agents. */
+    private static List<ProcessHandle> processes(FabricCluster cluster) {
+        List<ProcessHandle> processes = new ArrayList<>(ResourceUsage.managerProcesses(cluster));
+        processes.add(ProcessHandle.current());
+        return processes;
+    }
+
+    private void reportHeap(FabricCluster cluster, String phase) throws IOException {
+        for (int i = 0; i < MANAGERS; i++) {
+            String name = "m" + (i + 1);
+            Path histogram = outputDirectory().resolve(name + "-heap-" + phase.replace(' ', '-') + ".txt");
+            report.fact(
+                    name,
+                    "live heap " + phase,
+                    ResourceUsage.liveHeapKib(
+                                    cluster.managers().get(i).local().process().toHandle(), histogram)
+                            / 1024.0,
+                    "MiB");
+        }
+    }
+
+    private Path outputDirectory() {
+        return Path.of("target", "agents-" + agentCount);
+    }
+
+    private CpuSample measureIdle(SimulatedAgentFleet fleet, FabricCluster cluster)
+            throws IOException, InterruptedException {
+        List<ProcessHandle> processes = processes(cluster);
+        long openedBefore = fleet.counters().streamAttempts.sum();
+        List<ResourceUsage> before = ResourceUsage.of(processes);
+        Duration idleDuration = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
+        long start = System.nanoTime();
+        // This is the measurement interval for idle CPU usage, so there is no condition to await.
+        Thread.sleep(idleDuration.toMillis());
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+        List<ResourceUsage> after = ResourceUsage.of(processes);
+        for (int i = 0; i < processes.size(); i++) {
+            String name = i < MANAGERS ? "m" + (i + 1) : "all agents";
+            report.fact(
+                    name, "CPU at rest, of one processor", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
+            report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
+        }
+        assertEquals(openedBefore, fleet.counters().streamAttempts.sum(), "streams that broke while nothing happened");
+        return CpuSample.since(before, after, start);
+    }
+
+    /** Kills the given managers, restarts them immediately and checks that a change reaches every agent. */
+    private void killAndRestart(SimulatedAgentFleet fleet, FabricCluster cluster, String scenario, List<Integer> killed)
+            throws InterruptedException {
+        long openedBefore = fleet.counters().streamAttempts.sum();
+        long start = System.nanoTime();
+        for (int index : killed) {
+            cluster.managers().get(index).local().process().destroyForcibly().waitFor();
+            report.event(NodeEvent.Kind.KILLED, "m" + (index + 1));
+        }
+        for (int index : killed) {
+            cluster.managers().get(index).relaunch();
+            report.event(NodeEvent.Kind.RESTARTED, "m" + (index + 1));
+        }
+        List<String> apis = cluster.apiAddresses();
+        List<String> reachableApis = IntStream.range(0, MANAGERS)
+                .filter(index -> killed.size() == MANAGERS || !killed.contains(index))
+                .mapToObj(apis::get)
+                .toList();
+        fleet.changeEndpoints(reachableApis, report.series("change: acknowledged after " + scenario));
+        Series series = report.series(scenario + ": until each agent has heard of a change");
+        long staleAgents = fleet.awaitPropagation(series, start, PROPAGATION_TIMEOUT);
+        report.headline(
+                scenario + ": all have heard of a change", seconds(Duration.ofNanos(System.nanoTime() - start)), "s");
+        report.fact(
+                scenario,
+                "streams opened",
+                (double) fleet.counters().streamAttempts.sum() - openedBefore,
+                "");
+        assertEquals(0, staleAgents, "agents that have not heard of a change");
+        cluster.managers().forEach(FabricNode::awaitReady);
+        cluster.awaitConsistentState();
+    }
+
+    private void reportCounters(SimulatedAgentFleet fleet) {
+        AgentCounters counts = fleet.counters();
+        String group = "all agents";
+        report.fact(group, "streams opened", (double) counts.streamAttempts.sum(), "");
+        report.fact(group, "streams refused", (double) counts.rejectedStreams.sum(), "");
+        report.fact(group, "streams that fell silent", (double) counts.streamTimeouts.sum(), "");
+        report.fact(group, "deltas heard", (double) counts.deltas.sum(), "");
+        report.fact(group, "full configurations heard", (double) counts.fullNetmaps.sum(), "");
+        report.fact(group, "text heard", counts.receivedChars.sum() / 1e6, "MB");
+        report.fact(group, "heartbeats taken", (double) counts.heartbeats.sum(), "");
+        report.fact(group, "heartbeats lost", (double) counts.failedHeartbeats.sum(), "");
+        report.fact(group, "gaps, of those that verify", (double) counts.deltaGaps.sum(), "");
+        assertEquals(0, counts.verificationFailures.sum(), "lines that were not to be believed");
+        assertEquals(0, counts.removalNotices.sum(), "nodes that were told to be no member");
+    }
+
+    private static double seconds(Duration duration) {
+        return duration.toNanos() / 1e9;
+    }
+}

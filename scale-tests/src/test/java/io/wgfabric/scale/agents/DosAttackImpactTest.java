@@ -1,0 +1,195 @@
+package io.wgfabric.scale.agents;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.machine.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.HdrHistogram.Histogram;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Measures how each kind of denial-of-service attacker affects legitimate requests, joins and a rotation of the netmap
+ * signing key. The results are printed and written to {@code target/siege/attackers.txt}.
+ */
+@Tag("siege")
+final class DosAttackImpactTest {
+    private static final int REQUESTS = 1_000;
+    private static final int JOINS = 10;
+
+    /** One in this many requests opens a new connection. */
+    private static final int REQUESTS_PER_NEW_CONNECTION = 10;
+
+    private static final int ANONYMOUS_CONNECTIONS = 3_072;
+    private static final Duration ROTATION_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration FLOOD_TIMEOUT = Duration.ofMinutes(2);
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void useNativeCrypto() {
+        NativeCrypto.install();
+    }
+
+    @Test
+    void noAttackerBlocksLegitimateClients() throws Exception {
+        Table table = new Table(
+                "attacker",
+                "connections made, held",
+                "his requests",
+                "largest manager",
+                "of 1,000 requests answered",
+                "median, worst",
+                "10 joins: worst",
+                "rotation of a key",
+                "audit chain");
+        try (FabricCluster cluster = FabricCluster.of(3, 0)
+                .withEngine(FabricCluster.Engine.PROCESS)
+                .withJvmOptions(DosAttack.managerJvmOptions("256m"))
+                .start()) {
+            // Warm up the JVMs, so that the first row is comparable with the others.
+            measure(cluster, "start");
+            runAttack(table, cluster, "nobody", new DosAttack.AttackConfig(0, 1, false, false));
+            runAttack(
+                    table,
+                    cluster,
+                    "strangers, one address",
+                    new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 1, false, false));
+            runAttack(
+                    table,
+                    cluster,
+                    "strangers, four addresses",
+                    new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 4, false, false));
+            runAttack(table, cluster, "a peer", new DosAttack.AttackConfig(0, 1, true, false));
+            runAttack(table, cluster, "an operator", new DosAttack.AttackConfig(0, 1, false, true));
+        }
+        System.out.println(table);
+        Path outputDirectory = Files.createDirectories(Path.of("target", "siege"));
+        Files.writeString(outputDirectory.resolve("attackers.txt"), table.toString());
+    }
+
+    private void runAttack(Table table, FabricCluster cluster, String attacker, DosAttack.AttackConfig attackSpec)
+            throws IOException {
+        try (DosAttack attack =
+                DosAttack.start(directory.resolve(attacker.replaceAll("\\W", "")), cluster, attackSpec)) {
+            Await.until(
+                    "a crowd",
+                    FLOOD_TIMEOUT,
+                    () -> attack.latestStats().connectAttempts() >= attackSpec.anonymousClients());
+            List<String> measurements = measure(cluster, attacker);
+            assertTrue(attack.isAlive(), "the attacker has ended: " + attacker);
+            List<String> cells = new ArrayList<>(List.of(
+                    attacker,
+                    attack.latestStats().connects() + ", " + attack.maxOpenConnections(),
+                    Long.toString(attack.latestStats().requests()),
+                    peakMemory(cluster)));
+            cells.addAll(measurements);
+            table.row(cells.toArray());
+        }
+    }
+
+    /** Measures the service that legitimate clients get and returns the last cells of the table row. */
+    private static List<String> measure(FabricCluster cluster, String attacker) {
+        ControlClient admin = cluster.adminClient();
+        String token = cluster.createToken(Role.PEER, 0).text();
+        Histogram joins = new Histogram(3);
+        List<JoinedNode> joined = new ArrayList<>();
+        for (int i = 0; i < JOINS; i++) {
+            String name = attacker.replaceAll("\\W", "") + "-" + i;
+            int index = i;
+            recordLatency(
+                    joins,
+                    () -> joined.add(JoinedNode.join(
+                            name, token, cluster.apiAddresses(), JoinedNode.endpoints(index, 1_000), false)));
+        }
+        Histogram requests = new Histogram(3);
+        int succeeded = 0;
+        // Spread the requests over all nodes, because a node is rate-limited after a burst of 200.
+        List<ControlClient> clients = joined.stream()
+                .map(node -> new ControlClient(node.tls(), cluster.apiAddresses(), null))
+                .toList();
+        for (int i = 0; i < REQUESTS; i++) {
+            int clientIndex = i % JOINS;
+            // A new connection has to compete with the attacker's connections.
+            ControlClient client = i / JOINS % REQUESTS_PER_NEW_CONNECTION == 0
+                    ? new ControlClient(joined.get(clientIndex).tls(), cluster.apiAddresses(), null)
+                    : clients.get(clientIndex);
+            try {
+                recordLatency(requests, () -> client.call("GET", "/v1/netmap", null, String.class));
+                succeeded++;
+            } catch (ControlException e) {
+                System.out.println(attacker + ": " + e.getMessage());
+            }
+        }
+        assertEquals(REQUESTS, succeeded, attacker);
+        long start = System.nanoTime();
+        admin.call("POST", "/v1/signing-keys/config/rotate", null, String.class);
+        Await.until(
+                "a new key that signs",
+                ROTATION_TIMEOUT,
+                () -> configSigningKey(admin).path("used").asInt()
+                        == configSigningKey(admin).path("newest").asInt());
+        Duration rotationTime = Duration.ofNanos(System.nanoTime() - start);
+        int oldestGeneration = configSigningKey(admin).path("oldest").asInt();
+        admin.call("POST", "/v1/signing-keys/config/retire", Map.of("generation", oldestGeneration), String.class);
+        JsonNode firstEntry = Json.mapper()
+                .readTree(admin.call("GET", "/v1/audit?limit=1&after=0", null, String.class))
+                .path("items")
+                .path(0);
+        assertEquals(1, firstEntry.path("number").asLong(), "the first entry of the audit chain: " + firstEntry);
+        return List.of(
+                Integer.toString(succeeded),
+                formatMillis(requests.getValueAtPercentile(50)) + ", " + formatMillis(requests.getMaxValue()),
+                formatMillis(joins.getMaxValue()),
+                String.format(Locale.ROOT, "%.1f s", rotationTime.toMillis() / 1_000.0),
+                "whole");
+    }
+
+    private static JsonNode configSigningKey(ControlClient admin) {
+        for (JsonNode key : Json.mapper()
+                .readTree(admin.call("GET", "/v1/signing-keys", null, String.class))
+                .path("items")) {
+            if (key.path("key").asString().equals("config")) {
+                return key;
+            }
+        }
+        throw new IllegalStateException("no key for configurations");
+    }
+
+    private static void recordLatency(Histogram histogram, Runnable task) {
+        long start = System.nanoTime();
+        task.run();
+        histogram.recordValue((System.nanoTime() - start) / 1_000);
+    }
+
+    private static String formatMillis(long micros) {
+        return String.format(Locale.ROOT, "%.0f ms", micros / 1_000.0);
+    }
+
+    private static String peakMemory(FabricCluster cluster) throws IOException {
+        double maxMib = ResourceUsage.of(ResourceUsage.managerProcesses(cluster)).stream()
+                .mapToDouble(ResourceUsage::residentMib)
+                .max()
+                .orElseThrow();
+        return String.format(Locale.ROOT, "%.0f MiB", maxMib);
+    }
+}

@@ -1,0 +1,172 @@
+package io.wgfabric.scale.agents;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.scale.report.Series;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests that managers keep serving agents during a sustained denial-of-service attack. Unauthenticated clients, a
+ * malicious peer and a malicious operator all attack from the same IP address as the legitimate agents. The results are
+ * written to {@code target/siege/report.html}, even if the test fails.
+ *
+ * <ul>
+ *   <li>{@code -Dfabric.agents=100}: number of legitimate agents, which stay connected throughout
+ *   <li>{@code -Dsiege.strangers=1000}: number of unauthenticated connections to attempt
+ *   <li>{@code -Dsiege.seconds=60}: duration of the attack
+ *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
+ * </ul>
+ */
+@Tag("siege")
+final class SustainedDosAttackTest {
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(20);
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
+    private static final long WRITE_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final long PAUSE_NANOS = Duration.ofMillis(150).toNanos();
+
+    private final int agentCount = Integer.getInteger("fabric.agents", 100);
+    private final int anonymousConnections = Integer.getInteger("siege.strangers", 1_000);
+    private final Duration attackDuration = Duration.ofSeconds(Integer.getInteger("siege.seconds", 60));
+    private final RunReport report = new RunReport(agentCount + " agents beside " + anonymousConnections
+            + " strangers, a hostile peer and a hostile operator");
+    private final Set<String> writeRequestIds = new HashSet<>();
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void useNativeCrypto() {
+        NativeCrypto.install();
+    }
+
+    @AfterEach
+    void writeReport() throws IOException {
+        report.machine();
+        System.out.println(report.write(Path.of("target", "siege")));
+    }
+
+    @Test
+    void servesAgentsAndAuditsEveryWriteUnderAttack() throws Exception {
+        try (FabricCluster cluster = FabricCluster.of(3, 0)
+                        .withEngine(FabricCluster.Engine.PROCESS)
+                        .withJvmOptions(DosAttack.managerJvmOptions(System.getProperty("fabric.heap", "256m")))
+                        .start();
+                SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
+            fleet.join(agentCount, cluster.createToken(Role.PEER, 0).text(), 16, JOIN_TIMEOUT);
+            ControlClient admin = cluster.adminClient();
+            long openedBefore = fleet.counters().streamAttempts.sum();
+            long lostBefore = fleet.counters().failedHeartbeats.sum();
+            DosAttack.AttackConfig attackSpec = new DosAttack.AttackConfig(anonymousConnections, 1, true, true);
+            try (DosAttack attack = DosAttack.start(directory.resolve("attack"), cluster, attackSpec)) {
+                List<ResourceUsage> before = ResourceUsage.of(ResourceUsage.managerProcesses(cluster));
+                runWorkload(fleet, cluster, admin, System.nanoTime() + attackDuration.toNanos());
+                assertTrue(attack.isAlive(), "the attackers have ended");
+                reportUsage(before, ResourceUsage.of(ResourceUsage.managerProcesses(cluster)));
+                report.headline("connections that strangers held at once", (double) attack.maxOpenConnections(), "");
+                DosAttack.AttackStats totals = attack.latestStats();
+                report.headline("connections that strangers made", (double) totals.connects(), "");
+                report.fact("attackers", "connections that could not be made", (double) totals.connectFailures(), "");
+                report.fact("attackers", "requests of the peer and the operator", (double) totals.requests(), "");
+            }
+            report.headline(
+                    "heartbeats lost",
+                    (double) fleet.counters().failedHeartbeats.sum() - lostBefore,
+                    "");
+            report.headline(
+                    "streams of honest agents that broke",
+                    (double) fleet.counters().streamAttempts.sum() - openedBefore,
+                    "");
+            assertEquals(0, fleet.counters().removalNotices.sum());
+            assertEquals(Set.of(), unauditedWrites(admin), "decisions that are not in the audit chain");
+        }
+    }
+
+    private void reportUsage(List<ResourceUsage> before, List<ResourceUsage> after) {
+        for (int i = 0; i < after.size(); i++) {
+            String name = "m" + (i + 1);
+            report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
+            report.fact(name, "of a processor", after.get(i).cpuPercentSince(before.get(i), attackDuration), "%");
+            assertTrue(after.get(i).residentMib() < DosAttack.MANAGER_MEMORY_LIMIT_MIB, name + " has " + after.get(i));
+        }
+    }
+
+    /**
+     * Runs the legitimate workload: node requests over reused and new connections, admin writes, and netmap changes
+     * that must reach every agent.
+     */
+    private void runWorkload(SimulatedAgentFleet fleet, FabricCluster cluster, ControlClient admin, long deadline) {
+        Series reusedConnection = report.series("a member asks over its connection");
+        Series newConnection = report.series("a member asks over a new connection");
+        Series writeLatency = report.series("an admin decides");
+        Series acknowledged = report.series("a node moves: acknowledged");
+        Series propagation = report.series("a node moves: until each agent has heard of it");
+        JoinedNode node = fleet.agents().get(0).joinedNode();
+        ControlClient client = new ControlClient(node.tls(), cluster.apiAddresses(), null);
+        long nextWrite = System.nanoTime();
+        while (System.nanoTime() < deadline) {
+            // Pause to stay below the per-node rate limit.
+            LockSupport.parkNanos(PAUSE_NANOS);
+            fetchNetmap(client, reusedConnection);
+            fetchNetmap(new ControlClient(node.tls(), cluster.apiAddresses(), null), newConnection);
+            if (System.nanoTime() >= nextWrite) {
+                nextWrite = System.nanoTime() + WRITE_INTERVAL_NANOS;
+                String requestId = "decision-" + UUID.randomUUID();
+                long start = System.nanoTime();
+                admin.call(
+                        "POST",
+                        "/v1/tokens",
+                        Map.of("role", "peer", "ttlSeconds", 600, "uses", 1),
+                        String.class,
+                        requestId);
+                writeLatency.recordSince(start);
+                writeRequestIds.add(requestId);
+                long requestedAt = fleet.changeEndpoints(cluster.apiAddresses(), acknowledged);
+                assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
+            }
+        }
+        report.headline("decisions of an admin", writeRequestIds.size(), "");
+    }
+
+    private static void fetchNetmap(ControlClient client, Series series) {
+        long start = System.nanoTime();
+        client.call("GET", "/v1/netmap", null, String.class);
+        series.recordSince(start);
+    }
+
+    private Set<String> unauditedWrites(ControlClient admin) {
+        Set<String> missing = new HashSet<>(writeRequestIds);
+        long cursor = 0;
+        JsonNode items;
+        do {
+            items = Json.mapper()
+                    .readTree(admin.call("GET", "/v1/audit?limit=1000&after=" + cursor, null, String.class))
+                    .path("items");
+            for (JsonNode item : items) {
+                missing.remove(item.path("request").asString());
+                cursor = item.path("number").asLong();
+            }
+        } while (!items.isEmpty());
+        return missing;
+    }
+}
