@@ -65,11 +65,11 @@
   </build>
 
   <profiles>
-    <!-- mvn -Pbench -pl scale-tests -am verify -DskipTests -Dbench=Commits (docs/BENCHMARKS.md has all names) -->
+    <!-- mvn -Pbench -pl scale-tests -am verify -DskipTests -Dbench=CommitThroughputBenchmark (docs/BENCHMARKS.md has all names) -->
     <profile>
       <id>bench</id>
       <properties>
-        <bench>Commits</bench>
+        <bench>CommitThroughputBenchmark</bench>
         <!-- Options for the benchmark's own Java, which does not see those of Maven. -->
         <bench.options/>
       </properties>

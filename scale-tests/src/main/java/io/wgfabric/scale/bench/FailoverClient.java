@@ -24,45 +24,45 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A client with one request at a time, which goes to the next member at once when one fails. */
+/** A client that sends one request at a time and fails over to the next member immediately on error. */
 interface FailoverClient {
-    /** Asks this member first from now on. */
+    /** Sends subsequent requests to the given member first. */
     void prefer(int member);
 
-    /** Asks once more, until it is acknowledged. */
-    void ask() throws InterruptedException;
+    /** Sends one request and retries until it is acknowledged. */
+    void sendRequest() throws InterruptedException;
 
-    /** Joins a new peer each time, as the agent does: keys, certification request, HTTP/2, the agent's own client. */
-    final class Joining implements FailoverClient {
-        private final String text;
+    /** Joins a new peer with each request, as an agent does: new keys, a CSR and the agent's HTTP/2 client. */
+    final class JoinFailoverClient implements FailoverClient {
+        private final String tokenText;
         private final JoinToken token;
         private final SecureRandom random = new SecureRandom();
         private ControlClient client;
 
-        Joining(String text) {
-            this.text = text;
-            this.token = JoinToken.parseUnverified(text);
-            this.client = client(token.managers());
+        JoinFailoverClient(String tokenText) {
+            this.tokenText = tokenText;
+            this.token = JoinToken.parseUnverified(tokenText);
+            this.client = newClient(token.managers());
         }
 
-        private ControlClient client(List<String> managers) {
+        private ControlClient newClient(List<String> managers) {
             PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system());
             return new ControlClient(TlsContexts.context(trust), managers, null);
         }
 
         @Override
         public void prefer(int member) {
-            List<String> order = new ArrayList<>(token.managers());
-            Collections.rotate(order, -member);
-            client = client(order);
+            List<String> managerOrder = new ArrayList<>(token.managers());
+            Collections.rotate(managerOrder, -member);
+            client = newClient(managerOrder);
         }
 
         @Override
-        public void ask() {
+        public void sendRequest() {
             RequestId id = new RequestId(UUID.randomUUID().toString());
             JoinRequest request = new JoinRequest(
                     id,
-                    text,
+                    tokenText,
                     Role.PEER,
                     null,
                     new NodeKeys(
@@ -84,16 +84,19 @@ interface FailoverClient {
         }
     }
 
-    /** Puts a value each time. Etcd may lose what a follower forwarded to a leader that died, so a try has a limit. */
-    final class Putting implements FailoverClient {
-        private static final long TRY_MILLIS = 250;
+    /**
+     * Puts one value into etcd with each request. Attempts time out because etcd can lose a request that a follower
+     * forwarded to a dead leader.
+     */
+    final class EtcdFailoverClient implements FailoverClient {
+        private static final long ATTEMPT_TIMEOUT_MILLIS = 250;
 
-        private final List<EtcdStore> members = new ArrayList<>();
+        private final List<EtcdClient> members = new ArrayList<>();
         private final byte[] value = new byte[128];
         private int current;
 
-        Putting(List<String> addresses) {
-            addresses.forEach(address -> members.add(new EtcdStore("http://" + address)));
+        EtcdFailoverClient(List<String> addresses) {
+            addresses.forEach(address -> members.add(new EtcdClient("http://" + address)));
         }
 
         @Override
@@ -102,10 +105,10 @@ interface FailoverClient {
         }
 
         @Override
-        public void ask() throws InterruptedException {
+        public void sendRequest() throws InterruptedException {
             while (true) {
                 try {
-                    members.get(current).put(value).get(TRY_MILLIS, TimeUnit.MILLISECONDS);
+                    members.get(current).put(value).get(ATTEMPT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
                     return;
                 } catch (ExecutionException | TimeoutException e) {
                     current = (current + 1) % members.size();

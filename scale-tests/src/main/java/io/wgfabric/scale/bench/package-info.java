@@ -1,4 +1,4 @@
-/** Measured comparisons: each is a program with a main method that prints a table and writes JSON. */
+/** Benchmarks, each with a main class that prints a table and writes its results as JSON. */
 @NullMarked
 package io.wgfabric.scale.bench;
 

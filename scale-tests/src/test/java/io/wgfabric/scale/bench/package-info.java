@@ -1,4 +1,4 @@
-/** Tests of the programs that measure and compare. */
+/** Tests of the benchmark tooling. */
 @NullMarked
 package io.wgfabric.scale.bench;
 

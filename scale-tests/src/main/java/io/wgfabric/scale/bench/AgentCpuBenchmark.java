@@ -1,0 +1,309 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.agents.JoinedNode;
+import io.wgfabric.scale.agents.ResourceUsage;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import java.io.IOException;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Measures an agent's CPU time per joining node and its idle CPU usage at several mesh sizes. The agent is started with
+ * {@code fabric peer join}, against three managers and simulated members without tunnels. Runs in a private network
+ * namespace, so it requires root and {@code unshare}.
+ */
+public final class AgentCpuBenchmark {
+    private static final int[] CLUSTER_SIZES = {10, 100, 1_000};
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    /** The number of changes per round. With their intervals, they span one period between full reconcile passes. */
+    private static final int CHANGES_PER_ROUND = 10;
+
+    private static final Duration CHANGE_INTERVAL = Duration.ofMillis(500);
+
+    /**
+     * The time allowed for the agent to reach a steady state. It exceeds the agent's wait for a direct session plus its
+     * wait for a session with a hub, neither of which is ever established.
+     */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(25);
+
+    private static final String INTERFACE = "wgf0";
+    private static final String WIREGUARD = "wireguard-go";
+
+    /**
+     * The address that the agent advertises. Without one it would be treated as behind a NAT and would initiate
+     * handshakes with members that have no tunnel.
+     */
+    private static final String AGENT_ADDRESS = "198.19.255.254";
+
+    /** {@code -Dbench.policies=true} measures access policy updates that affect every peer, instead of joins. */
+    private static final boolean MEASURE_POLICY_UPDATES = Boolean.getBoolean("bench.policies");
+
+    /** A script that mounts a private /etc/hosts and socket directory for the agent, then execs its arguments. */
+    private static final String PRIVATE_MOUNTS_SCRIPT =
+            "mount -t tmpfs tmpfs /run; cp /etc/hosts /run; mount --bind /run/hosts /etc/hosts; exec \"$@\"";
+
+    private static final int FIRST_PORT = 20_000;
+    private static final int JOIN_CONCURRENCY = 8;
+
+    private final FabricCluster managers;
+    private final String token;
+    private int members;
+    private int policyCount;
+
+    /** The resource usage at one mesh size: CPU milliseconds per change, and idle usage as a percentage of one core. */
+    record CpuSample(
+            int members, double agentMillis, double wireGuardMillis, double agentIdlePercent, double residentMib) {}
+
+    record BenchmarkResult(String machine, List<CpuSample> samples) {}
+
+    private AgentCpuBenchmark(FabricCluster managers) {
+        this.managers = managers;
+        token = managers.createToken(Role.PEER, 0).text();
+    }
+
+    /**
+     * Runs the benchmark. {@code -Dbench.rounds} is the number of rounds per size, and {@code -Dbench.seconds} the idle
+     * time per round. {@code -Dbench.members} selects a single size, and {@code -Dbench.fabric} the launcher of another
+     * build.
+     */
+    public static void main(String[] arguments) throws Exception {
+        if (!Boolean.getBoolean("bench.alone")) {
+            System.exit(runInNetworkNamespace());
+        }
+        Shell.runChecked("ip", "link", "set", "lo", "up");
+        try (BenchmarkRun run = BenchmarkRun.begin("following")) {
+            List<String> jvmOptions =
+                    List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
+            try (FabricCluster managers = FabricCluster.of(3, 0)
+                    .withEngine(FabricCluster.Engine.PROCESS)
+                    .withJvmOptions(jvmOptions)
+                    .start()) {
+                new AgentCpuBenchmark(managers).measure(run);
+            }
+        }
+    }
+
+    /** Reruns this program in a temporary network namespace and returns its exit status. */
+    private static int runInNetworkNamespace() throws IOException, InterruptedException {
+        if (!Shell.isInstalled("unshare") || !Shell.isInstalled(WIREGUARD)) {
+            throw new LabException("needs 'unshare' and '" + WIREGUARD + "'");
+        }
+        List<String> options = new ArrayList<>(List.of("-Dbench.alone=true"));
+        System.getProperties().stringPropertyNames().stream()
+                .filter(name -> name.startsWith("bench."))
+                .forEach(name -> options.add("-D" + name + "=" + System.getProperty(name)));
+        List<String> command =
+                new ArrayList<>(List.of("unshare", "--net", "--mount", "sh", "-ec", PRIVATE_MOUNTS_SCRIPT, "sh"));
+        command.addAll(JvmCommands.forMainClass(options, AgentCpuBenchmark.class, List.of()));
+        return new ProcessBuilder(command).inheritIO().start().waitFor();
+    }
+
+    private void measure(BenchmarkRun run) throws Exception {
+        Path data = run.workDirectory().resolve("peer");
+        Process agent = Shell.start(
+                Map.of(),
+                run.workDirectory().resolve("peer.log"),
+                List.of(
+                        launcher(),
+                        "peer",
+                        "join",
+                        "--token",
+                        token,
+                        "--name",
+                        "follower",
+                        "--data",
+                        data.toString(),
+                        "--interface",
+                        INTERFACE,
+                        "--advertise",
+                        AGENT_ADDRESS));
+        try {
+            Await.until("the agent has its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
+            List<CpuSample> samples = new ArrayList<>();
+            Table table = new Table(
+                    "members",
+                    "agent, ms a change",
+                    "wireguard-go, ms a change",
+                    "agent at rest",
+                    "agent resident, MiB");
+            int requestedSize = BenchmarkRun.intOption("members", 0);
+            for (int size : requestedSize == 0 ? CLUSTER_SIZES : new int[] {requestedSize}) {
+                run.sampleLoadAverage();
+                CpuSample sample = measure(size, agent.toHandle());
+                samples.add(sample);
+                table.row(
+                        Integer.toString(size),
+                        format(sample.agentMillis()),
+                        format(sample.wireGuardMillis()),
+                        format(sample.agentIdlePercent()) + " %",
+                        format(sample.residentMib()));
+            }
+            run.printTable(table);
+            BenchmarkRun.print("%s", run.describeMachine());
+            run.writeResults(new BenchmarkResult(run.describeMachine(), samples));
+        } finally {
+            agent.destroyForcibly();
+            var unused = Shell.run("ip", "link", "del", "dev", INTERFACE);
+        }
+    }
+
+    private static boolean hasInterface() {
+        try {
+            return NetworkInterface.getByName(INTERFACE) != null;
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    /** Returns the launcher named by {@code -Dbench.fabric}, or else this build's launcher. */
+    static String launcher() {
+        String override = System.getProperty("bench.fabric");
+        if (override != null) {
+            return override;
+        }
+        Path directory = Path.of("").toAbsolutePath();
+        while (!Files.isExecutable(directory.resolve("fabric"))) {
+            directory = directory.getParent();
+            if (directory == null) {
+                throw new LabException("the launcher 'fabric' is in no folder above this one");
+            }
+        }
+        return directory.resolve("fabric").toString();
+    }
+
+    private static String format(double value) {
+        return String.format(Locale.ROOT, "%,.2f", value);
+    }
+
+    private CpuSample measure(int size, ProcessHandle agent) throws Exception {
+        int rounds = BenchmarkRun.intOption("rounds", 5);
+        int changes = Math.max(1, Math.min(CHANGES_PER_ROUND, size / rounds));
+        growTo(MEASURE_POLICY_UPDATES ? size : size - rounds * changes / 2);
+        List<CpuSample> samples = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            samples.add(measureRound(size, changes, agent));
+            BenchmarkRun.print("%s", samples.get(round));
+        }
+        return new CpuSample(
+                size,
+                median(samples, CpuSample::agentMillis),
+                median(samples, CpuSample::wireGuardMillis),
+                median(samples, CpuSample::agentIdlePercent),
+                median(samples, CpuSample::residentMib));
+    }
+
+    private static double median(List<CpuSample> samples, Function<CpuSample, Double> metric) {
+        return BenchmarkRun.median(samples.stream().map(metric).toList());
+    }
+
+    private CpuSample measureRound(int size, int changes, ProcessHandle agent) throws Exception {
+        ProcessHandle wireGuard = findWireGuardProcess();
+        sleep(SETTLE_TIME);
+        Duration idleTime = Duration.ofSeconds(BenchmarkRun.intOption("seconds", 10));
+        ResourceUsage agentBefore = ResourceUsage.of(agent);
+        ResourceUsage wireGuardBefore = ResourceUsage.of(wireGuard);
+        sleep(idleTime);
+        double agentIdlePercent = ResourceUsage.of(agent).cpuPercentSince(agentBefore, idleTime);
+        double wireGuardIdlePercent = ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, idleTime);
+        agentBefore = ResourceUsage.of(agent);
+        wireGuardBefore = ResourceUsage.of(wireGuard);
+        long startNanos = System.nanoTime();
+        for (int i = 0; i < changes; i++) {
+            if (MEASURE_POLICY_UPDATES) {
+                policyCount++;
+                managers.restClient()
+                        .sendWithRetry(
+                                "PUT",
+                                "/v1/policy",
+                                Map.of(
+                                        "rules",
+                                        List.of(Map.of(
+                                                "from",
+                                                List.of("role:peer"),
+                                                "to",
+                                                List.of("*"),
+                                                "ports",
+                                                List.of("tcp/" + policyCount)))));
+            } else {
+                join(members++);
+            }
+            sleep(CHANGE_INTERVAL);
+        }
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        ResourceUsage agentAfter = ResourceUsage.of(agent);
+        double millisPerPercent = elapsed.toNanos() / 1e6 / 100 / changes;
+        return new CpuSample(
+                size,
+                (agentAfter.cpuPercentSince(agentBefore, elapsed) - agentIdlePercent) * millisPerPercent,
+                (ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, elapsed) - wireGuardIdlePercent)
+                        * millisPerPercent,
+                agentIdlePercent,
+                agentAfter.residentMib());
+    }
+
+    /** Sleeps to measure an idle period or to pace changes; there is no condition to wait for. */
+    private static void sleep(Duration duration) throws InterruptedException {
+        Thread.sleep(duration.toMillis());
+    }
+
+    private static ProcessHandle findWireGuardProcess() {
+        return ProcessHandle.allProcesses()
+                .filter(process -> process.info()
+                        .commandLine()
+                        .map(line -> line.endsWith(INTERFACE) && line.contains(WIREGUARD))
+                        .orElse(false))
+                .filter(AgentCpuBenchmark::isInCurrentNetworkNamespace)
+                .findFirst()
+                .orElseThrow(() -> new LabException("no process serves " + INTERFACE));
+    }
+
+    /** Returns whether a process is in this network namespace. A concurrent run has an interface with the same name. */
+    private static boolean isInCurrentNetworkNamespace(ProcessHandle process) {
+        try {
+            return Files.isSameFile(
+                    Path.of("/proc/self/ns/net"), Path.of("/proc", Long.toString(process.pid()), "ns/net"));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void growTo(int size) throws Exception {
+        ExecutorService executor = Executors.newFixedThreadPool(JOIN_CONCURRENCY);
+        try {
+            List<Future<?>> futures = new ArrayList<>();
+            while (members < size) {
+                int index = members++;
+                futures.add(executor.submit(() -> join(index)));
+            }
+            for (Future<?> future : futures) {
+                future.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            }
+        } finally {
+            executor.shutdownNow();
+        }
+    }
+
+    private void join(int index) {
+        var unused = JoinedNode.join(
+                "member-" + index, token, managers.apiAddresses(), JoinedNode.endpoints(index, FIRST_PORT), false);
+    }
+}

@@ -1,0 +1,180 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** A cluster of one system under test: the fabric's Raft log, jgroups-raft or etcd. Members use mutual TLS. */
+final class BenchmarkCluster implements AutoCloseable {
+    static final int DEFAULT_SIZE = 3;
+
+    private static final int PEER_PORT = 7800;
+    private static final int CLIENT_PORT = 7900;
+    private static final String ETCD = "etcd";
+
+    final FabricCluster cluster;
+    private final Map<String, EtcdClient> etcdClients = new HashMap<>();
+    private final boolean etcd;
+
+    /** Builds the command line of one member. */
+    private interface CommandFactory {
+        List<String> command(int index, Path dataDirectory, List<Address> addresses, BenchmarkCertificateAuthority ca);
+    }
+
+    private BenchmarkCluster(
+            BenchmarkRun run, FabricCluster.Builder builder, boolean etcd, CommandFactory commandFactory)
+            throws IOException {
+        this.etcd = etcd;
+        BenchmarkCertificateAuthority ca =
+                new BenchmarkCertificateAuthority(TestFiles.createTempDirectory(run.workDirectory(), "keys"));
+        cluster = builder.withEmbeddedApp("", (self, addresses) -> {
+                    int index = addresses.indexOf(self.address());
+                    try {
+                        ca.issue(MemberConfig.id(index), self.address().toString());
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                    return commandFactory.command(index, self.dataDirectory(), addresses, ca);
+                })
+                .start();
+    }
+
+    /** Returns a builder for three local processes on the loopback interface. */
+    static FabricCluster.Builder loopbackBuilder() {
+        return FabricCluster.of(DEFAULT_SIZE, 0).withEngine(FabricCluster.Engine.PROCESS);
+    }
+
+    /**
+     * Starts a cluster whose members run the given main class and serve clients through a {@link BenchmarkRpcServer}.
+     */
+    static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
+            throws IOException {
+        BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
+            List<InetSocketAddress> peers = addresses.stream()
+                    .map(address -> MemberConfig.parseAddress(address + ":" + PEER_PORT))
+                    .toList();
+            InetSocketAddress clientAddress = MemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
+            return JvmCommands.forMainClass(
+                    List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
+                    mainClass,
+                    new MemberConfig(peers, index, clientAddress, dataDirectory, ca.directory()).toArguments());
+        });
+        if (mainClass != UpstreamRaftMemberMain.class && mainClass != EmbeddedManagerMain.class) {
+            members.node(0)
+                    .machine()
+                    .sh("\"$@\"", JvmCommands.forMainClass(BenchmarkCluster.class, members.clientAddresses()));
+        }
+        return members;
+    }
+
+    /** Starts an etcd cluster with default settings and plaintext client connections. */
+    static BenchmarkCluster startEtcd(BenchmarkRun run, FabricCluster.Builder builder) throws IOException {
+        DebianPackages.ensureInstalled(Map.of(ETCD, "etcd-server"), line -> BenchmarkRun.print("%s", line));
+        return new BenchmarkCluster(run, builder, true, (index, dataDirectory, addresses, ca) -> {
+            String name = MemberConfig.id(index);
+            String clientUrl = "http://" + addresses.get(index) + ":" + CLIENT_PORT;
+            IntFunction<String> peerUrl = i -> "https://" + addresses.get(i) + ":" + PEER_PORT;
+            String initialCluster = IntStream.range(0, addresses.size())
+                    .mapToObj(i -> MemberConfig.id(i) + "=" + peerUrl.apply(i))
+                    .collect(Collectors.joining(","));
+            return List.of(
+                    ETCD,
+                    "--name=" + name,
+                    "--data-dir=" + dataDirectory,
+                    "--logger=zap",
+                    "--log-level=warn",
+                    "--listen-client-urls=" + clientUrl,
+                    "--advertise-client-urls=" + clientUrl,
+                    "--listen-peer-urls=" + peerUrl.apply(index),
+                    "--initial-advertise-peer-urls=" + peerUrl.apply(index),
+                    "--initial-cluster=" + initialCluster,
+                    "--peer-client-cert-auth",
+                    "--peer-trusted-ca-file=" + ca.caFile(),
+                    "--peer-cert-file=" + ca.certificateFile(name),
+                    "--peer-key-file=" + ca.keyFile(name));
+        });
+    }
+
+    static String etcdVersion() {
+        return Shell.run(ETCD, "--version").out().lines().findFirst().orElse(ETCD);
+    }
+
+    /**
+     * Adds all members as voters through the first address. This runs as a separate process because the members are
+     * reachable only from their own network.
+     */
+    public static void main(String[] clientAddresses) throws IOException {
+        Await.until("the first member leads", () -> isLeader(clientAddresses[0]));
+        try (BenchmarkRpcClient client = new BenchmarkRpcClient(MemberConfig.parseAddress(clientAddresses[0]))) {
+            for (int i = 1; i < clientAddresses.length; i++) {
+                client.call(BenchmarkRpcServer.ADD_VOTER, MemberConfig.id(i), Await.DEFAULT_TIMEOUT);
+            }
+        }
+    }
+
+    private static boolean isLeader(String clientAddress) {
+        try (BenchmarkRpcClient client = new BenchmarkRpcClient(MemberConfig.parseAddress(clientAddress))) {
+            return client.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(2))
+                    .startsWith("leader");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private EtcdClient etcdClient(String clientAddress) {
+        return etcdClients.computeIfAbsent("http://" + clientAddress, EtcdClient::new);
+    }
+
+    boolean isEtcd() {
+        return etcd;
+    }
+
+    FabricNode node(int index) {
+        return cluster.managers().get(index);
+    }
+
+    /** Returns each member's client address as {@code HOST:PORT}. */
+    List<String> clientAddresses() {
+        return cluster.managers().stream()
+                .map(node -> node.address() + ":" + CLIENT_PORT)
+                .toList();
+    }
+
+    /**
+     * Waits for a leader and returns its client address. For etcd, also waits until all members know the leader. Works
+     * only for clusters of local processes.
+     */
+    String leaderAddress() {
+        Await.until(
+                "all know a leader",
+                () -> !etcd || clientAddresses().stream().map(this::etcdClient).allMatch(EtcdClient::hasLeader));
+        return Await.value(
+                "a leader",
+                () -> clientAddresses().stream()
+                        .filter(clientAddress ->
+                                etcd ? etcdClient(clientAddress).isLeader() : isLeader(clientAddress))
+                        .findFirst());
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+        etcdClients.values().forEach(EtcdClient::close);
+    }
+}

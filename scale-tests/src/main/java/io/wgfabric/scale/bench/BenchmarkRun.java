@@ -1,0 +1,130 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.TablePage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+
+/** One run of a benchmark: its working directory under {@code target}, its console output and its result files. */
+final class BenchmarkRun implements AutoCloseable {
+    /** A strong reference to the gRPC logger, which would otherwise be garbage-collected and lose its level. */
+    private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc");
+
+    private final String name;
+    private final Path resultDirectory;
+    private final Path workDirectory;
+    private final List<Double> loadAverages = new ArrayList<>();
+    private final List<List<List<String>>> tables = new ArrayList<>();
+
+    private BenchmarkRun(String name, Path resultDirectory, Path workDirectory) {
+        this.name = name;
+        this.resultDirectory = resultDirectory;
+        this.workDirectory = workDirectory;
+    }
+
+    /**
+     * Starts a run that writes its results to the directory named by {@code -Dbench.out} (default
+     * {@code target/bench}).
+     */
+    static BenchmarkRun begin(String name) throws IOException {
+        GRPC_LOGGER.setLevel(Level.WARNING);
+        Path resultDirectory =
+                Path.of(System.getProperty("bench.out", "target/bench")).toAbsolutePath();
+        Files.createDirectories(resultDirectory);
+        return new BenchmarkRun(name, resultDirectory, Files.createTempDirectory(resultDirectory, name + "-"));
+    }
+
+    Path workDirectory() {
+        return workDirectory;
+    }
+
+    static int intOption(String property, int defaultValue) {
+        return Integer.getInteger("bench." + property, defaultValue);
+    }
+
+    @SuppressWarnings("SystemOut") // benchmarks report to the console
+    static void print(String format, Object... arguments) {
+        System.out.println(String.format(Locale.ROOT, format, arguments));
+    }
+
+    /** Records and returns the system load average. Call this with each measurement. */
+    double sampleLoadAverage() {
+        double load;
+        try {
+            String text = Files.readString(Path.of("/proc/loadavg"));
+            load = Double.parseDouble(text.substring(0, text.indexOf(' ')));
+        } catch (IOException e) {
+            load = -1;
+        }
+        loadAverages.add(load);
+        return load;
+    }
+
+    /** Describes the machine and its load average during the run. */
+    String describeMachine() {
+        return String.format(
+                Locale.ROOT,
+                "%d cores, Java %s, load average %.1f to %.1f (median %.1f)",
+                Runtime.getRuntime().availableProcessors(),
+                System.getProperty("java.version"),
+                loadAverages.stream().mapToDouble(load -> load).min().orElse(0),
+                loadAverages.stream().mapToDouble(load -> load).max().orElse(0),
+                median(loadAverages));
+    }
+
+    /** Returns the median, or NaN if the collection is empty. */
+    static double median(Collection<? extends Number> numbers) {
+        double[] sorted =
+                numbers.stream().mapToDouble(Number::doubleValue).sorted().toArray();
+        int middle = sorted.length / 2;
+        if (sorted.length == 0) {
+            return Double.NaN;
+        }
+        return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+    }
+
+    static double max(Collection<? extends Number> numbers) {
+        return numbers.stream().mapToDouble(Number::doubleValue).max().orElse(Double.NaN);
+    }
+
+    /** Prints a table and saves it for the HTML report. */
+    void printTable(Table table) {
+        print("%n%s", table);
+        tables.add(table.rows());
+    }
+
+    /** Writes the full result as JSON and the printed tables as an HTML report. */
+    void writeResults(Object result) throws IOException {
+        Path file = resultDirectory.resolve(name + ".json");
+        Files.write(file, Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(result));
+        Path page = resultDirectory.resolve(name + ".html");
+        Files.writeString(page, TablePage.of(name, describeMachine(), tables));
+        print("written: %s and %s", file, page);
+    }
+
+    /** Deletes the working directory with the members' data and logs, unless {@code -Dbench.keep=true} is set. */
+    @Override
+    public void close() {
+        if (Boolean.getBoolean("bench.keep")) {
+            return;
+        }
+        try (Stream<Path> paths = Files.walk(workDirectory)) {
+            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

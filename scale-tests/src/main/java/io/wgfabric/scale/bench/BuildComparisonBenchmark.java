@@ -1,0 +1,303 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Compares this build with a baseline build on CLI commands, startup, a burst of joins, TCP throughput and idle CPU.
+ * The builds are measured alternately, each on clusters started by its own launcher. Requires root, iperf3 and etcd.
+ */
+public final class BuildComparisonBenchmark {
+    private static final String CURRENT = "this build";
+    private static final String BASELINE = "the other one";
+    private static final int LARGE_CLUSTER_PEERS = BenchmarkRun.intOption("peers", 30);
+    private static final int SMALL_CLUSTER_PEERS = LARGE_CLUSTER_PEERS / 3;
+    private static final int IDLE_SAMPLES = BenchmarkRun.intOption("samples", 5);
+    private static final int COMMAND_REPETITIONS = 4;
+
+    /** The timeout for a launcher's first invocation, which builds the project. */
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
+
+    /** Runs a command repeatedly and prints its total user and system CPU time in seconds. */
+    private static final String TIMING_SCRIPT = "TIMEFORMAT='%U %S'; { time for _ in $(seq " + COMMAND_REPETITIONS
+            + "); do \"$@\" >/dev/null 2>&1 || exit; done; } 2>&1";
+
+    private final Map<String, String> launchers = new LinkedHashMap<>();
+
+    /** The samples by metric and build, one per round. */
+    private final Map<String, Map<String, List<Double>>> samples = new LinkedHashMap<>();
+
+    record BenchmarkResult(String machine, Map<String, Map<String, List<Double>>> samples) {}
+
+    /** A minimal program that shows the baseline cost of starting a JVM. */
+    public static final class HelloWorld {
+        private HelloWorld() {}
+
+        @SuppressWarnings("SystemOut")
+        public static void main(String[] arguments) {
+            System.out.println("hello");
+        }
+    }
+
+    private BuildComparisonBenchmark() {
+        launchers.put(CURRENT, AgentCpuBenchmark.launcher());
+        String baselineLauncher = System.getProperty("bench.other");
+        if (baselineLauncher != null) {
+            launchers.put(BASELINE, baselineLauncher);
+        }
+        for (String launcher : launchers.values()) {
+            Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
+            if (!result.ok()) {
+                throw new IllegalArgumentException(launcher + " does not run: " + result.reason());
+            }
+        }
+    }
+
+    /**
+     * Runs the benchmark. {@code -Dbench.other} is the launcher of the baseline build, {@code -Dbench.rounds=0}
+     * measures only idle CPU, and {@code -Dbench.age} is the managers' uptime in seconds before idle CPU is measured.
+     * {@code -Dbench.peers} and {@code -Dbench.samples} set the size of the large cluster and the number of idle
+     * samples.
+     */
+    public static void main(String[] arguments) throws IOException {
+        try (BenchmarkRun run = BenchmarkRun.begin("builds")) {
+            new BuildComparisonBenchmark().measure(run, BenchmarkRun.intOption("rounds", 5));
+        }
+    }
+
+    private FabricCluster startCluster(String build, int peers) {
+        return FabricCluster.of(3, peers)
+                .withEngine(FabricCluster.Engine.NETNS)
+                .withLauncher(Path.of(launchers.getOrDefault(build, "")))
+                .start();
+    }
+
+    private void recordSample(String metric, String build, double value) {
+        BenchmarkRun.print("%s, %s: %.2f", metric, build, value);
+        samples.computeIfAbsent(metric, key -> new LinkedHashMap<>())
+                .computeIfAbsent(build, key -> new ArrayList<>())
+                .add(value);
+    }
+
+    private void measure(BenchmarkRun run, int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            for (String build : launchers.keySet()) {
+                run.sampleLoadAverage();
+                try (FabricCluster fabric = startCluster(build, 0)) {
+                    measureCommands(build, fabric.manager());
+                    measureThroughput(build, fabric, measureStartup(build, fabric), measureStartup(build, fabric));
+                    measureJoinBurst(build, fabric);
+                }
+            }
+        }
+        measureIdleCpu(run);
+        report(run);
+    }
+
+    /** Measures idle CPU usage on dedicated clusters that have had no load since they started. */
+    private void measureIdleCpu(BenchmarkRun run) throws IOException {
+        Map<String, FabricCluster> smallClusters = new LinkedHashMap<>();
+        Map<String, FabricCluster> largeClusters = new LinkedHashMap<>();
+        try (BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder())) {
+            launchers.keySet().forEach(build -> smallClusters.put(build, startCluster(build, SMALL_CLUSTER_PEERS)));
+            long startNanos = System.nanoTime();
+            launchers.keySet().forEach(build -> largeClusters.put(build, startCluster(build, LARGE_CLUSTER_PEERS)));
+            long minUptimeSeconds = BenchmarkRun.intOption("age", 300);
+            Await.sleep(Duration.ofSeconds(Math.max(
+                    Math.min(45, minUptimeSeconds),
+                    minUptimeSeconds - Durations.since(startNanos).toSeconds())));
+            for (int round = 0; round < IDLE_SAMPLES; round++) {
+                run.sampleLoadAverage();
+                measureIdleCpu(smallClusters, largeClusters, etcd);
+            }
+        } finally {
+            Stream.concat(smallClusters.values().stream(), largeClusters.values().stream())
+                    .forEach(FabricCluster::close);
+        }
+    }
+
+    private void measureCommands(String build, FabricNode manager) {
+        String launcher = launchers.getOrDefault(build, "");
+        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        Path classes = Path.of(HelloWorld.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .getPath());
+        recordSample(
+                "a Java that says hello, ms of a processor",
+                build,
+                commandCpuMillis(manager, java, "-cp", classes, HelloWorld.class.getName()));
+        manager.runCli("status");
+        double cpuBefore = cpuMillis(manager);
+        recordSample("status on a manager, ms of a processor", build, commandCpuMillis(manager, launcher, "status"));
+        recordSample("and of that manager's", build, (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS);
+        Path operatorFile = manager.local().dataDirectory().resolve("operator.json");
+        recordSample(
+                "status with an operator's file",
+                build,
+                commandCpuMillis(manager, launcher, "status", "--context", operatorFile));
+        recordSample("--version", build, commandCpuMillis(manager, launcher, "--version"));
+        recordSample("--help", build, commandCpuMillis(manager, launcher, "--help"));
+    }
+
+    private static double commandCpuMillis(FabricNode node, Object... command) {
+        List<String> timedCommand =
+                Shell.args("env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", Shell.args(command));
+        String seconds =
+                node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
+        return Stream.of(seconds.split(" ", -1))
+                        .mapToDouble(Double::parseDouble)
+                        .sum()
+                * 1000
+                / COMMAND_REPETITIONS;
+    }
+
+    private FabricNode measureStartup(String build, FabricCluster fabric) {
+        Address target = fabric.manager().v4();
+        JoinToken token = fabric.peerToken();
+        FabricNode peer = fabric.createNode(Role.PEER);
+        Duration joinLatency =
+                Durations.measure(() -> peer.launch(token)).plus(peer.machine().awaitPing(target));
+        recordSample("peer join to the first answered ping, ms", build, joinLatency.toNanos() / 1e6);
+        peer.host().powerOff();
+        Duration restartLatency =
+                Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
+        recordSample("peer run, interface gone, ms", build, restartLatency.toNanos() / 1e6);
+        return peer;
+    }
+
+    private void measureThroughput(String build, FabricCluster fabric, FabricNode sender, FabricNode receiver) {
+        sender.machine().awaitPing(receiver.v4());
+        Process server =
+                receiver.host().spawn(Map.of(), fabric.logDirectory().resolve("iperf3.log"), List.of("iperf3", "-s"));
+        try {
+            Await.until(
+                    "iperf3 listens", () -> receiver.run("ss", "-Hltn").out().contains(":5201"));
+            recordSample(
+                    "TCP, direct, Mbit/s",
+                    build,
+                    TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+            receiver.processUsage().stream()
+                    .filter(process -> process.name().startsWith("wireguard"))
+                    .forEach(process ->
+                            recordSample("wireguard-go after it, MiB", build, process.residentKib() / 1024.0));
+            fabric.runCliJson("mesh", "set", "--topology", "hub");
+            Await.until("both are spokes", () -> !sender.isDirect(receiver) && !receiver.isDirect(sender));
+            sender.machine().awaitPing(receiver.v4());
+            recordSample(
+                    "TCP, through a hub, Mbit/s",
+                    build,
+                    TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+        } finally {
+            server.destroyForcibly();
+        }
+        for (FabricNode peer : List.of(sender, receiver)) {
+            peer.runCli("peer", "leave");
+            peer.machine().awaitExit();
+        }
+        fabric.runCliJson("mesh", "set", "--topology", "mesh");
+    }
+
+    private void measureJoinBurst(String build, FabricCluster fabric) {
+        JoinToken token = fabric.peerToken();
+        List<FabricNode> peers = Stream.generate(() -> fabric.createNode(Role.PEER))
+                .limit(LARGE_CLUSTER_PEERS)
+                .toList();
+        double cpuBefore = totalCpuMillis(fabric.managers());
+        long startNanos = System.nanoTime();
+        peers.forEach(peer -> peer.launch(token));
+        Address target = fabric.manager().v4();
+        peers.forEach(peer -> peer.machine().awaitPing(target));
+        recordSample(
+                LARGE_CLUSTER_PEERS + " agents at once until all are in, s",
+                build,
+                Durations.since(startNanos).toNanos() / 1e9);
+        recordSample(
+                "managers' processor for each of them, ms",
+                build,
+                (totalCpuMillis(fabric.managers()) - cpuBefore) / LARGE_CLUSTER_PEERS);
+    }
+
+    /** Takes one idle CPU sample of all clusters over the same interval. */
+    private void measureIdleCpu(
+            Map<String, FabricCluster> smallClusters, Map<String, FabricCluster> largeClusters, BenchmarkCluster etcd) {
+        record NodeGroup(String metric, String build, List<FabricNode> nodes, double cpuBefore) {
+            NodeGroup(String metric, String build, List<FabricNode> nodes) {
+                this(metric, build, nodes, totalCpuMillis(nodes));
+            }
+        }
+        List<NodeGroup> groups = new ArrayList<>();
+        List<FabricNode> members = IntStream.range(0, BenchmarkCluster.DEFAULT_SIZE)
+                .mapToObj(etcd::node)
+                .toList();
+        long startNanos = System.nanoTime();
+        largeClusters.forEach((build, fabric) -> groups.add(new NodeGroup(
+                "an agent at rest among " + LARGE_CLUSTER_PEERS + ", % of a processor",
+                build,
+                fabric.peers().stream().filter(FabricNode::isRunning).toList())));
+        smallClusters.forEach((build, fabric) -> groups.add(
+                new NodeGroup("a manager at rest among " + SMALL_CLUSTER_PEERS + ", %", build, fabric.managers())));
+        groups.add(new NodeGroup("an etcd member at rest, %", CURRENT, members));
+        Await.sleep(Duration.ofSeconds(15));
+        double elapsedMillis = Durations.since(startNanos).toNanos() / 1e6;
+        for (NodeGroup group : groups) {
+            recordSample(
+                    group.metric(),
+                    group.build(),
+                    100
+                            * (totalCpuMillis(group.nodes()) - group.cpuBefore())
+                            / group.nodes().size()
+                            / elapsedMillis);
+        }
+    }
+
+    private static double totalCpuMillis(List<FabricNode> nodes) {
+        return nodes.stream().mapToDouble(BuildComparisonBenchmark::cpuMillis).sum();
+    }
+
+    /** Returns the CPU time of a node's main process and its children, from stat fields 14 to 17 in proc(5). */
+    private static double cpuMillis(FabricNode node) {
+        String stat =
+                TestFiles.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return IntStream.range(11, 15)
+                        .mapToLong(field -> Long.parseLong(fields[field]))
+                        .sum()
+                * 10.0;
+    }
+
+    private void report(BenchmarkRun run) throws IOException {
+        Table table = new Table("work, medians", CURRENT, BASELINE, "ratio");
+        samples.forEach((metric, builds) -> {
+            double current = BenchmarkRun.median(builds.getOrDefault(CURRENT, List.of()));
+            double baseline = BenchmarkRun.median(builds.getOrDefault(BASELINE, List.of()));
+            table.row(metric, format(current), format(baseline), format(current / baseline));
+        });
+        run.printTable(table);
+        BenchmarkRun.print("%s", run.describeMachine());
+        run.writeResults(new BenchmarkResult(run.describeMachine(), samples));
+    }
+
+    private static String format(double value) {
+        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, value < 100 ? "%.2f" : "%,.0f", value);
+    }
+}

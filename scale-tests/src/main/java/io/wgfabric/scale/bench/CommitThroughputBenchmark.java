@@ -1,0 +1,55 @@
+package io.wgfabric.scale.bench;
+
+import java.util.List;
+
+/**
+ * Measures the commit throughput of three-member clusters of the fabric's Raft log, upstream jgroups-raft and etcd. All
+ * fsync before acknowledging and use mutual TLS between members. The client is a separate process that writes 128-byte
+ * values to the leader over plaintext loopback, with 1 and 64 requests in flight.
+ *
+ * <p>The systems are not identical: the first two share a minimal TCP server and replicate a counter, whereas etcd is
+ * called through gRPC and jetcd and keeps a multi-version store. They run side by side and are measured in interleaved
+ * 2 s slices, so background load affects all alike. Ratios compare samples of the same round.
+ */
+public final class CommitThroughputBenchmark {
+    private static final String UPSTREAM = "jgroups-raft";
+    private static final String ETCD = "etcd";
+
+    private CommitThroughputBenchmark() {}
+
+    /** The contents of the result file. */
+    record BenchmarkResult(
+            String machine,
+            String etcdVersion,
+            int seconds,
+            List<InterleavedBenchmarkRunner.ThroughputSample> samples) {}
+
+    /**
+     * Runs the benchmark. {@code -Dbench.rounds}, {@code -Dbench.seconds} and {@code -Dbench.warmup} (seconds) set its
+     * duration.
+     */
+    public static void main(String[] arguments) throws Exception {
+        int seconds = BenchmarkRun.intOption("seconds", 10);
+        try (BenchmarkRun run = BenchmarkRun.begin("commits")) {
+            try (BenchmarkCluster fabric = BenchmarkCluster.start(
+                            run, BenchmarkCluster.loopbackBuilder(), FabricRaftMemberMain.class);
+                    BenchmarkCluster upstream = BenchmarkCluster.start(
+                            run, BenchmarkCluster.loopbackBuilder(), UpstreamRaftMemberMain.class);
+                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
+                    InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
+                runner.addSystem("ours", "front", fabric.leaderAddress());
+                runner.addSystem(UPSTREAM, "front", upstream.leaderAddress());
+                runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
+                runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
+                run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
+                BenchmarkRun.print(
+                        "Medians over rounds of %d s, in slices of 2 s taken in turn; the ratios are medians of the rounds'"
+                                + " ratios. Synced to disk, mutual TLS between members, plaintext loopback to the client."
+                                + " %s",
+                        seconds, run.describeMachine());
+                run.writeResults(new BenchmarkResult(
+                        run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));
+            }
+        }
+    }
+}

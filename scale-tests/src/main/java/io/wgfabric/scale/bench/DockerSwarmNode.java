@@ -1,0 +1,116 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** A dedicated Docker engine on a test host that acts as a swarm node and runs no containers. */
+final class DockerSwarmNode implements AutoCloseable {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** The default swarm management port. */
+    private static final int PORT = 2377;
+
+    private final NamespaceHost host;
+    private final Path socket;
+    private final Process process;
+
+    private DockerSwarmNode(NamespaceHost host, Path socket, Process process) {
+        this.host = host;
+        this.socket = socket;
+        this.process = process;
+    }
+
+    static boolean isAvailable() {
+        return Shell.isInstalled("dockerd") && Shell.isInstalled("containerd") && Shell.isInstalled("docker");
+    }
+
+    /**
+     * Starts an engine in this process's mount namespace, because test hosts lack the cgroup mounts that Docker needs.
+     *
+     * @param directory a directory with a short path, since socket paths are limited to 107 bytes (unix(7))
+     */
+    static DockerSwarmNode start(NamespaceHost host, Path directory, Path log) throws IOException {
+        Path socket = directory.resolve("docker.sock");
+        Process process = host.spawn(
+                Map.of(),
+                log,
+                List.of(
+                        "nsenter",
+                        "--mount=/proc/" + ProcessHandle.current().pid() + "/ns/mnt",
+                        "dockerd",
+                        "--data-root=" + directory.resolve("data"),
+                        "--exec-root=" + directory.resolve("exec"),
+                        "--pidfile=" + directory.resolve("pid"),
+                        "--host=unix://" + socket,
+                        "--bridge=none",
+                        "--iptables=false"));
+        DockerSwarmNode engine = new DockerSwarmNode(host, socket, process);
+        Await.until(
+                "a Docker engine on " + host, TIMEOUT, () -> engine.run("info").ok());
+        return engine;
+    }
+
+    private Shell.Result run(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("docker", "--host=unix://" + socket));
+        command.addAll(List.of(arguments));
+        return Shell.run(command.toArray(String[]::new));
+    }
+
+    private String runChecked(String... arguments) {
+        Shell.Result result = run(arguments);
+        if (!result.ok()) {
+            throw new LabException("docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());
+        }
+        return result.out().strip();
+    }
+
+    /** Initializes a swarm and returns the worker join token. */
+    String initSwarm() {
+        runChecked("swarm", "init", "--advertise-addr=" + host.address());
+        return runChecked("swarm", "join-token", "--quiet", "worker");
+    }
+
+    /** Joins a swarm and waits until its manager reports this node as ready. */
+    void join(DockerSwarmNode manager, String token) {
+        runChecked(
+                "swarm",
+                "join",
+                "--token=" + token,
+                "--advertise-addr=" + host.address(),
+                manager.host.address() + ":" + PORT);
+        String id = runChecked("info", "--format={{.Swarm.NodeID}}");
+        Await.until(
+                host + " is ready",
+                TIMEOUT,
+                () -> manager.run("node", "inspect", "--format={{.Status.State}}", id)
+                        .out()
+                        .strip()
+                        .equals("ready"));
+    }
+
+    void leave() {
+        runChecked("swarm", "leave", "--force");
+    }
+
+    /** Stops the engine gracefully, so that its containerd exits too. */
+    @Override
+    public void close() {
+        process.destroy();
+        try {
+            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Measures end-to-end join throughput and compares it with etcd puts. A join verifies the token and counts its use,
+ * allocates IPv4 and IPv6 addresses, issues a certificate, signs the netmap and is persisted by a quorum.
+ *
+ * <p>Each cluster has three members with mutual TLS. The client is a separate process that calls the leader in four
+ * modes: HTTPS with a persistent connection, HTTPS with a connection per join, HTTPS to embedded managers on the JDK's
+ * HTTP server, and the embedded API behind a plaintext RPC server.
+ *
+ * <p>The default topology is hub-and-spoke, where a peer's netmap does not grow with the number of peers. With
+ * {@code -Dbench.topology=mesh} it does.
+ */
+public final class JoinThroughputBenchmark {
+    private static final String ETCD = "etcd puts";
+
+    private JoinThroughputBenchmark() {}
+
+    /** The contents of the result file. */
+    record BenchmarkResult(
+            String machine,
+            String etcdVersion,
+            int seconds,
+            List<InterleavedBenchmarkRunner.ThroughputSample> samples) {}
+
+    /**
+     * Runs the benchmark. {@code -Dbench.rounds}, {@code -Dbench.seconds} and {@code -Dbench.warmup} (seconds) set its
+     * duration; {@code -Dbench.tier=4} enables the C2 compiler in the managers.
+     */
+    public static void main(String[] arguments) throws Exception {
+        int seconds = BenchmarkRun.intOption("seconds", 6);
+        try (BenchmarkRun run = BenchmarkRun.begin("joins")) {
+            try (FabricCluster managers = FabricCluster.of(3, 0)
+                            .withEngine(FabricCluster.Engine.PROCESS)
+                            .withJvmOptions(List.of(
+                                    "-XX:+UseSerialGC",
+                                    "-Xms512m",
+                                    "-Xmx512m",
+                                    "-XX:TieredStopAtLevel=" + BenchmarkRun.intOption("tier", 1)))
+                            .start();
+                    BenchmarkCluster embedded =
+                            BenchmarkCluster.start(run, BenchmarkCluster.loopbackBuilder(), EmbeddedManagerMain.class);
+                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
+                    InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
+                managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
+                String leader = managers.leader().apiAddress();
+                String token = managers.createToken(Role.PEER, 0).text();
+                runner.addSystem("join, HTTPS kept", "https", leader, token);
+                runner.addSystem("join, HTTPS new", "connect", leader, token);
+                try (BenchmarkRpcClient rpcClient =
+                        new BenchmarkRpcClient(MemberConfig.parseAddress(embedded.leaderAddress()))) {
+                    String embeddedToken = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10))
+                            .split(" ", -1)[2];
+                    runner.addSystem(
+                            "join, embedded",
+                            "https",
+                            embedded.leaderAddress().replaceFirst(":\\d+$", ":" + EmbeddedManagerMain.PORT),
+                            embeddedToken);
+                }
+                runner.addSystem("join, library", "library", embedded.leaderAddress());
+                runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
+                runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
+                run.printTable(runner.table("done", List.of(ETCD)));
+                BenchmarkRun.print(
+                        "Medians over rounds of %d s, in slices of 2 s taken in turn. Synced to disk, mutual TLS between"
+                                + " members. %s",
+                        seconds, run.describeMachine());
+                run.writeResults(new BenchmarkResult(
+                        run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));
+            }
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Shell;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.IntSupplier;
+
+/**
+ * Measures how long a client is blocked when the leader is killed with {@code kill -9}. Compares three standalone
+ * managers and the agent's join client with etcd at its default timings (100 ms heartbeat, 1000 ms election timeout)
+ * and a client that puts values. Each client sends one request at a time with 10 ms of think time, and retries a failed
+ * request on the next member immediately. The outage is the longest gap between consecutive acknowledgments around the
+ * kill.
+ *
+ * <p>The systems are measured alternately. The client is connected to the leader for half of the kills, and to a
+ * forwarding follower for the rest. A join does more than a put: keys, a certificate, a signed netmap, and TLS where
+ * etcd's client uses plaintext. The etcd client's 250 ms attempt timeout favors etcd, whose followers leave a put
+ * forwarded to a dead leader pending for 7 s. The join client uses the agent's 12 s timeout, because a follower retries
+ * on the new leader itself.
+ */
+public final class LeaderFailoverBenchmark {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final int STEADY_STATE_ACKS = 20;
+    private static final long OBSERVATION_NANOS = 2_500_000_000L;
+
+    private final BenchmarkRun run;
+    private final Random random = new Random();
+    private final List<FailoverSample> samples = new ArrayList<>();
+
+    private LeaderFailoverBenchmark(BenchmarkRun run) {
+        this.run = run;
+    }
+
+    /**
+     * A cluster being compared, with its client.
+     *
+     * @param leader returns the leader's index
+     * @param awaitRecovery blocks until a restarted member is voting again
+     */
+    private record SystemUnderTest(
+            FabricCluster cluster, IntSupplier leader, Runnable awaitRecovery, FailoverClientProcess client) {}
+
+    /** The outage caused by one leader kill. */
+    record FailoverSample(
+            int kill,
+            String system,
+            String connectedTo,
+            double outageMillis,
+            double baselineGapMillis,
+            double loadAverage) {}
+
+    /** The contents of the result file. */
+    record BenchmarkResult(String machine, String etcdVersion, List<FailoverSample> samples) {}
+
+    /** Runs the benchmark. {@code -Dbench.kills} is the number of kills per system (default 20). */
+    public static void main(String[] arguments) throws Exception {
+        int kills = BenchmarkRun.intOption("kills", 20);
+        try (BenchmarkRun run = BenchmarkRun.begin("outages")) {
+            try (FabricCluster fabric = FabricCluster.of(3, 0)
+                            .withEngine(FabricCluster.Engine.PROCESS)
+                            .withJvmOptions(List.of("-Xms256m", "-Xmx256m"))
+                            .start();
+                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
+                    FailoverClientProcess joinClient = FailoverClientProcess.start(
+                            run.workDirectory().resolve("joins.log"),
+                            List.of("join", fabric.createToken(Role.PEER, 0).text()));
+                    FailoverClientProcess putClient = FailoverClientProcess.start(
+                            run.workDirectory().resolve("puts.log"), Shell.args("put", etcd.clientAddresses()))) {
+                Map<String, SystemUnderTest> targets = new LinkedHashMap<>();
+                targets.put(
+                        "fabric",
+                        new SystemUnderTest(
+                                fabric,
+                                () -> fabric.managers()
+                                        .indexOf(fabric.node(fabric.restClient()
+                                                .sendWithRetry("GET", "/v1/status", null)
+                                                .at("/leader/name")
+                                                .asString())),
+                                () -> resetCluster(fabric),
+                                joinClient));
+                targets.put(
+                        "etcd",
+                        new SystemUnderTest(
+                                etcd.cluster,
+                                () -> etcd.clientAddresses().indexOf(etcd.leaderAddress()),
+                                etcd::leaderAddress,
+                                putClient));
+                new LeaderFailoverBenchmark(run).measure(targets, kills);
+            }
+        }
+    }
+
+    private void measure(Map<String, SystemUnderTest> targets, int kills) throws IOException, InterruptedException {
+        for (int kill = 1; kill <= kills; kill++) {
+            for (Map.Entry<String, SystemUnderTest> target : targets.entrySet()) {
+                FailoverSample sample = killLeader(kill, target.getKey(), target.getValue());
+                samples.add(sample);
+                BenchmarkRun.print(
+                        "kill %2d  %-6s  client at %-8s  outage %6.0f ms  (usual gap %.0f ms, load %.1f)",
+                        kill,
+                        sample.system(),
+                        sample.connectedTo(),
+                        sample.outageMillis(),
+                        sample.baselineGapMillis(),
+                        sample.loadAverage());
+            }
+        }
+        report(targets);
+    }
+
+    private FailoverSample killLeader(int iteration, String system, SystemUnderTest target)
+            throws IOException, InterruptedException {
+        FailoverClientProcess client = target.client();
+        int leader = target.leader().getAsInt();
+        boolean connectToLeader = iteration % 2 == 1;
+        client.sendCommand("prefer " + (connectToLeader ? leader : (leader + 1) % BenchmarkCluster.DEFAULT_SIZE));
+        client.clear();
+        client.sendCommand("go");
+        Await.until("the client of " + system + " goes", TIMEOUT, () -> client.ackCount() >= STEADY_STATE_ACKS);
+        Thread.sleep(random.nextInt(1000));
+        double baselineGap = client.medianGapMillis();
+        int victim = target.leader().getAsInt();
+        long killedAtNanos = System.nanoTime();
+        target.cluster().managers().get(victim).kill();
+        Await.until(
+                "the client of " + system + " goes on",
+                TIMEOUT,
+                () -> System.nanoTime() - killedAtNanos > OBSERVATION_NANOS
+                        && client.ackCountSince(killedAtNanos) >= STEADY_STATE_ACKS);
+        client.sendCommand("stop");
+        double outage = client.maxGapMillis(killedAtNanos);
+        double loadAverage = run.sampleLoadAverage();
+        target.cluster().managers().get(victim).restart();
+        target.awaitRecovery().run();
+        String role = victim == leader ? connectToLeader ? "leader" : "follower" : "unknown";
+        return new FailoverSample(iteration, system, role, outage, baselineGap, loadAverage);
+    }
+
+    private void report(Map<String, SystemUnderTest> targets) throws IOException {
+        Table table = new Table("system", "client at", "kills", "median s", "least s", "worst s");
+        for (String system : targets.keySet()) {
+            for (String role : List.of("leader", "follower", "any")) {
+                List<Double> outages = samples.stream()
+                        .filter(sample -> sample.system().equals(system))
+                        .filter(sample ->
+                                role.equals("any") || sample.connectedTo().equals(role))
+                        .map(sample -> sample.outageMillis() / 1000)
+                        .toList();
+                table.row(
+                        system,
+                        role,
+                        Integer.toString(outages.size()),
+                        formatSeconds(BenchmarkRun.median(outages)),
+                        formatSeconds(outages.stream()
+                                .mapToDouble(outage -> outage)
+                                .min()
+                                .orElse(Double.NaN)),
+                        formatSeconds(BenchmarkRun.max(outages)));
+            }
+        }
+        run.printTable(table);
+        BenchmarkRun.print("%s; etcd with its default timings", run.describeMachine());
+        run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
+    }
+
+    private static String formatSeconds(double seconds) {
+        return String.format(Locale.ROOT, "%.2f", seconds);
+    }
+
+    /** Waits for the managers to converge, then removes all peers so that joins do not slow down between kills. */
+    private static void resetCluster(FabricCluster fabric) {
+        fabric.awaitConsistentState();
+        fabric.runCliJson("node", "list")
+                .valueStream()
+                .filter(node -> node.path("role").asString().equals("peer"))
+                .forEach(node -> fabric.restClient()
+                        .sendWithRetry("DELETE", "/v1/nodes/" + node.path("id").asString() + "?keep-token=true", null));
+    }
+}

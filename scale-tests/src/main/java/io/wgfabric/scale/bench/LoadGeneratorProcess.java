@@ -1,0 +1,53 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Shell;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Controls a {@link LoadGeneratorMain} child process. Not thread-safe. */
+final class LoadGeneratorProcess implements AutoCloseable {
+    private final Process process;
+    private final Writer out;
+    private final BufferedReader in;
+
+    private LoadGeneratorProcess(Process process) {
+        this.process = process;
+        this.out = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
+        this.in = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Starts the load generator.
+     *
+     * @param arguments see {@link LoadGeneratorMain#main}
+     */
+    static LoadGeneratorProcess start(Path log, List<String> arguments) throws IOException {
+        return new LoadGeneratorProcess(Shell.startPiped(
+                Map.of(),
+                log,
+                JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments)));
+    }
+
+    LoadGeneratorMain.Measurement run(int inFlight, long durationMillis) throws IOException {
+        out.write(inFlight + " " + durationMillis + "\n");
+        out.flush();
+        String line = in.readLine();
+        if (line == null) {
+            throw new IOException("the client ended; see its log");
+        }
+        return LoadGeneratorMain.Measurement.parse(line);
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly();
+    }
+}

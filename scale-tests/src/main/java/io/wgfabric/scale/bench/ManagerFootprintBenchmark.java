@@ -1,0 +1,271 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.SetHub;
+import io.wgfabric.api.Command.SetMeshPolicy;
+import io.wgfabric.api.MeshSettings;
+import io.wgfabric.api.NodeId;
+import io.wgfabric.api.Prefix;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Topology;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.scale.agents.JoinedNode;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.CdsTraining;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Shell;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Measures a manager's heap usage per node, its snapshot size and duration, command latency during a snapshot, and
+ * restart time. Uses the embedded API on a single-member log with a real disk and no watch streams.
+ */
+public final class ManagerFootprintBenchmark {
+    private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48"));
+    private static final Bytes SEALING_KEY = Bytes.of(new byte[32]);
+    private static final Actor ACTOR = Actor.application("bench");
+    private static final int FIRST_PORT = 51_820;
+    private static final int MAX_IN_FLIGHT = 64;
+    private static final Duration BASELINE_PERIOD = Duration.ofSeconds(3);
+
+    /** The contents of the result file. Each list has one sample per round; commands are submitted sequentially. */
+    record BenchmarkResult(
+            String machine,
+            int members,
+            double heapKibPerMember,
+            long snapshotBytes,
+            List<Double> snapshotMillis,
+            List<Double> maxCommandMillis,
+            List<Double> baselineMaxCommandMillis,
+            List<Double> startMillis) {}
+
+    private final Path directory;
+    private int requestCount;
+
+    private ManagerFootprintBenchmark(Path directory) {
+        this.directory = directory;
+    }
+
+    /**
+     * Runs the benchmark. {@code -Dbench.members} is the number of nodes, and {@code -Dbench.rounds} the number of
+     * snapshots and restarts.
+     */
+    public static void main(String[] arguments) throws Exception {
+        if (arguments.length > 0) {
+            runRestartedManager(Path.of(arguments[0]), Integer.parseInt(arguments[1]));
+            return;
+        }
+        try (BenchmarkRun run = BenchmarkRun.begin("footprint")) {
+            new ManagerFootprintBenchmark(run.workDirectory().resolve("data"))
+                    .measure(run, BenchmarkRun.intOption("members", 10_000));
+        }
+    }
+
+    private static JGroupsLog openLog(Path directory) throws IOException {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), CdsTraining.freePort());
+        return JGroupsLog.builder()
+                .cluster("bench-footprint")
+                .self("a")
+                .bind(address)
+                .directory(directory)
+                .members(() -> List.of(address))
+                .plaintext()
+                .bootstrap()
+                .build();
+    }
+
+    /** Restores the state in the restarted child process and prints a line once all nodes are loaded. */
+    @SuppressWarnings("SystemOut") // the parent process reads standard output
+    private static void runRestartedManager(Path directory, int members) throws IOException {
+        try (JGroupsLog log = openLog(directory);
+                EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
+            if (fabric.fabric().view().nodes().size() < members) {
+                throw new IllegalStateException("nodes are missing after a start");
+            }
+            System.out.println("serves");
+        }
+    }
+
+    private void measure(BenchmarkRun run, int members) throws Exception {
+        int rounds = BenchmarkRun.intOption("rounds", 3);
+        List<Double> snapshotMillis = new ArrayList<>();
+        List<Double> maxLatencies = new ArrayList<>();
+        List<Double> baselineLatencies = new ArrayList<>();
+        long heapPerMember;
+        long snapshotBytes;
+        try (JGroupsLog log = openLog(directory);
+                EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
+            JoinRequestGenerator generator = new JoinRequestGenerator(issueToken(fabric));
+            configureHubTopology(fabric, generator);
+            join(fabric, generator, members / 10);
+            long initialHeap = usedHeap();
+            join(fabric, generator, members - members / 10);
+            heapPerMember = (usedHeap() - initialHeap) / (members - members / 10);
+            for (int round = 0; round < rounds; round++) {
+                run.sampleLoadAverage();
+                baselineLatencies.add(maxCommandLatencyMillis(fabric, delay(BASELINE_PERIOD)));
+                long startNanos = System.nanoTime();
+                CompletableFuture<?> snapshot = log.snapshot().toCompletableFuture();
+                CompletableFuture<Long> snapshotNanos = snapshot.thenApply(done -> System.nanoTime() - startNanos);
+                maxLatencies.add(maxCommandLatencyMillis(fabric, snapshot));
+                snapshotMillis.add(snapshotNanos.join() / 1e6);
+            }
+            snapshotBytes = log.snapshotBytes();
+        }
+        List<String> jvmOptions = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Xmx256m"));
+        JvmCommands.ensureCdsArchive();
+        List<Double> startMillis = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            startMillis.add(measureRestart(run, members, jvmOptions));
+        }
+        BenchmarkResult result = new BenchmarkResult(
+                run.describeMachine(),
+                members,
+                heapPerMember / 1024.0,
+                snapshotBytes,
+                snapshotMillis,
+                maxLatencies,
+                baselineLatencies,
+                startMillis);
+        Table table = new Table("of " + members + " nodes", "median", "worst");
+        table.row("heap for each, KiB", format(result.heapKibPerMember()), "");
+        table.row("size of a snapshot, MiB", format(snapshotBytes / 1048576.0), "");
+        addRow(table, "a snapshot is on the disk, ms", snapshotMillis);
+        addRow(table, "longest wait for a command meanwhile, ms", maxLatencies);
+        addRow(
+                table,
+                "longest wait for a command in " + BASELINE_PERIOD.toSeconds() + " s before, ms",
+                baselineLatencies);
+        addRow(table, "process start until it has all nodes, ms", startMillis);
+        run.printTable(table);
+        BenchmarkRun.print("%s", run.describeMachine());
+        run.writeResults(result);
+    }
+
+    private static void addRow(Table table, String name, List<Double> samples) {
+        table.row(name, format(BenchmarkRun.median(samples)), format(BenchmarkRun.max(samples)));
+    }
+
+    private static String format(double value) {
+        return String.format(Locale.ROOT, "%,.1f", value);
+    }
+
+    private static String issueToken(EmbeddedFabric fabric) {
+        return fabric.tokens()
+                .issue(ACTOR, new RequestId("bench-token"), CreateTokenRequest.of(Role.PEER, Duration.ofHours(6), 0))
+                .toCompletableFuture()
+                .join()
+                .text();
+    }
+
+    /**
+     * Switches to the hub-and-spoke topology. A spoke's netmap does not grow with the number of spokes, so join latency
+     * stays constant.
+     */
+    private void configureHubTopology(EmbeddedFabric fabric, JoinRequestGenerator generator) {
+        NodeId hub = fabric.admission()
+                .join(generator.next(JoinedNode.endpoints(1, FIRST_PORT)), "127.0.0.1")
+                .toCompletableFuture()
+                .join()
+                .node()
+                .id();
+        submit(fabric, new OfferRoutes(hub, POOLS));
+        submit(fabric, new SetHub(hub, true));
+        submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+    }
+
+    private void submit(EmbeddedFabric fabric, Command command) {
+        var unused = fabric.fabric()
+                .submit(ACTOR, new RequestId("bench-" + requestCount++), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    private static void join(EmbeddedFabric fabric, JoinRequestGenerator generator, int count)
+            throws InterruptedException {
+        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
+        AtomicReference<Throwable> failure = new AtomicReference<>();
+        for (int i = 0; i < count; i++) {
+            permits.acquire();
+            var unused = fabric.admission().join(generator.next(), "127.0.0.1").whenComplete((response, error) -> {
+                if (error != null) {
+                    failure.compareAndSet(null, error);
+                }
+                permits.release();
+            });
+        }
+        permits.acquire(MAX_IN_FLIGHT);
+        Throwable error = failure.get();
+        if (error != null) {
+            throw new IllegalStateException("a join failed", error);
+        }
+    }
+
+    private static long usedHeap() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    }
+
+    private static CompletableFuture<?> delay(Duration duration) {
+        return new CompletableFuture<>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Submits commands sequentially until the future completes and returns their maximum latency, including the last
+     * command's.
+     */
+    private double maxCommandLatencyMillis(EmbeddedFabric fabric, CompletableFuture<?> until) {
+        long maxNanos = 0;
+        while (!until.isDone()) {
+            long startNanos = System.nanoTime();
+            submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+            maxNanos = Math.max(maxNanos, System.nanoTime() - startNanos);
+        }
+        return maxNanos / 1e6;
+    }
+
+    private double measureRestart(BenchmarkRun run, int members, List<String> jvmOptions) throws IOException {
+        // The CDS archive covers the leading JARs on the class path, and this class may be in a directory.
+
+        List<String> command = JvmCommands.forMainClass(
+                jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
+        long startNanos = System.nanoTime();
+        Process child = Shell.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
+        try (BufferedReader reader =
+                new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
+            String line = reader.readLine();
+            while (line != null && !line.equals("serves")) {
+                line = reader.readLine();
+            }
+            if (line == null) {
+                throw new IllegalStateException(
+                        "it did not start; see " + run.workDirectory().resolve("start.log"));
+            }
+            return (System.nanoTime() - startNanos) / 1e6;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.util.List;
+import java.util.Map;
+
+/** A benchmark cluster in network namespaces, observed by a {@link WriteProbeMain} on a separate host. */
+final class NamespaceBenchmarkCluster {
+    private static final long MAX_ACK_AGE_NANOS = 300_000_000;
+
+    private final BenchmarkCluster cluster;
+    private final LinkFaultInjector linkFaults = new LinkFaultInjector();
+    private final int size;
+    private final WriteProbeLog probeLog;
+
+    NamespaceBenchmarkCluster(BenchmarkCluster cluster) {
+        this.cluster = cluster;
+        size = cluster.clientAddresses().size();
+        NamespaceHost host = cluster.cluster.network().add("client", "10.77.9.9");
+        LinkFaultInjector.shortenTcpTimeout(host);
+        probeLog = new WriteProbeLog(host.logFile(), size);
+        List<String> addresses = cluster.clientAddresses().stream()
+                .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
+                .toList();
+        host.spawn(
+                Map.of(),
+                host.logFile(),
+                JvmCommands.forMainClass(List.of("-Xmx512m"), WriteProbeMain.class, addresses));
+        awaitConverged();
+    }
+
+    static FabricCluster.Builder clusterBuilder(int size) {
+        return FabricCluster.of(size, 0).withEngine(FabricCluster.Engine.NETNS);
+    }
+
+    FabricNode node(int index) {
+        return cluster.node(index);
+    }
+
+    /** Silently drops all traffic to and from a member, or restores it. */
+    void setIsolated(int member, boolean isolated) {
+        linkFaults.setIsolated(node(member).host(), isolated);
+    }
+
+    WriteProbeLog probeLog() {
+        return probeLog.refresh();
+    }
+
+    int size() {
+        return size;
+    }
+
+    /** Waits until all members agree on the leader and have applied all earlier writes, and new writes succeed. */
+    void awaitConverged() {
+        long startNanos = System.nanoTime();
+        long minAppliedIndex = probeLog.refresh().highestAppliedIndex();
+        Await.until("all members agree", () -> isConverged(startNanos, minAppliedIndex));
+    }
+
+    /**
+     * Returns whether the cluster has converged and recently acknowledged a write.
+     *
+     * @param minAppliedIndex the log index that every member must have applied
+     */
+    boolean isConverged(long sinceNanos, long minAppliedIndex) {
+        WriteProbeLog current = probeLog.refresh();
+        String leader = current.status(0).leader();
+        for (int i = 0; i < size; i++) {
+            WriteProbeLog.MemberStatus status = current.status(i);
+            boolean agrees = status.leader().equals(leader)
+                    && status.term() == current.highestTerm()
+                    && status.voters() == size
+                    && status.connected() == size
+                    && status.appliedIndex() >= minAppliedIndex
+                    && status.role().equals(MemberConfig.id(i).equals(leader) ? "leader" : "follower");
+            if (!agrees) {
+                return false;
+            }
+        }
+        long lastAckNanos = current.lastAckNanos(0);
+        return lastAckNanos >= sinceNanos && System.nanoTime() - lastAckNanos <= MAX_ACK_AGE_NANOS;
+    }
+
+    /** Waits for the cluster to converge and returns the leader's index. */
+    int leader() {
+        awaitConverged();
+        return probeLog.status(0).leader().charAt(0) - 'a';
+    }
+}

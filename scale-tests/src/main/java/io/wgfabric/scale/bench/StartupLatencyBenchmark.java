@@ -1,0 +1,193 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Measures the time from process start to the first ping reply through the tunnel. Compares a peer that joins with a
+ * token, a restart of that peer's agent, and Nebula with a pre-signed certificate. They start one after another, each
+ * in its own network namespace. Requires root, wireguard-tools and nebula.
+ *
+ * <p>If Docker is installed, also measures how long a running engine takes to join a swarm, without a container
+ * network.
+ */
+public final class StartupLatencyBenchmark {
+    private static final Address LIGHTHOUSE = Address.parse("192.168.88.1");
+    private static final int NEBULA_PORT = 4242;
+
+    private final NamespaceNetwork network;
+    private final FabricCluster fabric;
+    private final List<Double> joinMillis = new ArrayList<>();
+    private final List<Double> restartMillis = new ArrayList<>();
+    private final List<Double> nebulaMillis = new ArrayList<>();
+    private final List<Double> swarmMillis = new ArrayList<>();
+
+    /** The contents of the result file. Each list has one sample per round. */
+    record BenchmarkResult(
+            String machine,
+            List<Double> joinMillis,
+            List<Double> restartMillis,
+            List<Double> nebulaMillis,
+            List<Double> swarmMillis) {}
+
+    private StartupLatencyBenchmark(FabricCluster fabric) {
+        this.fabric = fabric;
+        network = fabric.network();
+    }
+
+    /** Runs the benchmark. {@code -Dbench.rounds} is the number of rounds. */
+    public static void main(String[] arguments) throws Exception {
+        DebianPackages.ensureInstalled(Map.of("nebula", "nebula"), line -> BenchmarkRun.print("%s", line));
+        System.setProperty(JvmCommands.LAUNCHER_PROPERTY, AgentCpuBenchmark.launcher());
+        // The test cluster uses the launcher's last build, so make sure that one exists.
+        if (new ProcessBuilder(AgentCpuBenchmark.launcher(), "--version")
+                        .inheritIO()
+                        .start()
+                        .waitFor()
+                != 0) {
+            throw new LabException("'fabric' cannot be started");
+        }
+        int rounds = BenchmarkRun.intOption("rounds", 10);
+        try (BenchmarkRun run = BenchmarkRun.begin("starts");
+                FabricCluster fabric = FabricCluster.of(1, 0)
+                        .withRoutedNetwork()
+                        .withJvmOptions(List.of())
+                        .start()) {
+            new StartupLatencyBenchmark(fabric).measure(run, rounds);
+        }
+    }
+
+    private void measure(BenchmarkRun run, int rounds) throws IOException {
+        Address target = fabric.manager().v4();
+        JoinToken token = fabric.peerToken();
+        NamespaceHost lighthouse = network.add("l", "10.77.8.1");
+        runNebulaCert(lighthouse, directory(), "ca", "-name", "bench");
+        startNebula(lighthouse, LIGHTHOUSE, lighthouse);
+        for (int round = 0; round < rounds; round++) {
+            run.sampleLoadAverage();
+            FabricNode peer = fabric.createNode(Role.PEER);
+            joinMillis.add(toMillis(Durations.measure(() -> peer.launch(token))
+                    .plus(peer.machine().awaitPing(target))));
+            peer.host().powerOff();
+            restartMillis.add(toMillis(
+                    Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target))));
+            NamespaceHost nebulaHost = network.add("n" + round, "10.77.8." + (10 + round));
+            Address address = Address.parse("192.168.88." + (10 + round));
+            issueNebulaCertificate(nebulaHost, address);
+            long startNanos = System.nanoTime();
+            Process nebula = startNebula(nebulaHost, address, lighthouse);
+            nebulaHost.awaitPing(LIGHTHOUSE);
+            nebulaMillis.add((System.nanoTime() - startNanos) / 1e6);
+            nebula.destroy();
+        }
+        if (DockerSwarmNode.isAvailable()) {
+            measureSwarm(rounds);
+        }
+        Table table = new Table("from process start to the first answer, ms", "median", "least", "worst");
+        addRow(table, "fabric peer join: token, addresses, certificate, tunnel", joinMillis);
+        addRow(table, "fabric peer run: the same peer, interface gone", restartMillis);
+        addRow(table, "nebula: certificate signed beforehand", nebulaMillis);
+        if (!swarmMillis.isEmpty()) {
+            addRow(table, "docker swarm join: a running engine, until its manager calls it ready", swarmMillis);
+        }
+        run.printTable(table);
+        BenchmarkRun.print("%s", run.describeMachine());
+        run.writeResults(
+                new BenchmarkResult(run.describeMachine(), joinMillis, restartMillis, nebulaMillis, swarmMillis));
+    }
+
+    /** Measures Docker Swarm joins: one engine initializes the swarm, and another repeatedly joins and leaves. */
+    private void measureSwarm(int rounds) throws IOException {
+        try (DockerSwarmNode manager = startSwarmNode("s", "10.77.8.2");
+                DockerSwarmNode worker = startSwarmNode("w", "10.77.8.3")) {
+            String token = manager.initSwarm();
+            for (int round = 0; round < rounds; round++) {
+                long startNanos = System.nanoTime();
+                worker.join(manager, token);
+                swarmMillis.add((System.nanoTime() - startNanos) / 1e6);
+                worker.leave();
+            }
+        }
+    }
+
+    private DockerSwarmNode startSwarmNode(String name, String address) throws IOException {
+        NamespaceHost host = network.add(name, address);
+        Path log = network.logDirectory().resolve(name + "-docker.log");
+        return DockerSwarmNode.start(host, Files.createDirectories(directory().resolve(name)), log);
+    }
+
+    private static void addRow(Table table, String name, List<Double> samples) {
+        table.row(
+                name,
+                format(BenchmarkRun.median(samples)),
+                format(samples.stream().mapToDouble(sample -> sample).min().orElse(0)),
+                format(BenchmarkRun.max(samples)));
+    }
+
+    private static String format(double millis) {
+        return String.format(Locale.ROOT, "%,.0f", millis);
+    }
+
+    private static double toMillis(Duration duration) {
+        return duration.toNanos() / 1e6;
+    }
+
+    private Path directory() {
+        return network.directory();
+    }
+
+    private static void runNebulaCert(NamespaceHost host, Path directory, Object... arguments) {
+        host.sh("cd $1; shift; nebula-cert \"$@\"", directory, List.of(arguments));
+    }
+
+    private void issueNebulaCertificate(NamespaceHost host, Address address) {
+        runNebulaCert(host, directory(), "sign", "-name", host, "-ip", address + "/24");
+    }
+
+    private Process startNebula(NamespaceHost host, Address address, NamespaceHost lighthouse) throws IOException {
+        boolean isLighthouse = host.name().equals(lighthouse.name());
+        if (isLighthouse) {
+            issueNebulaCertificate(host, address);
+        }
+        Path configFile = directory().resolve(host.name() + ".yaml");
+        Files.writeString(configFile, """
+                pki: {ca: %1$s/ca.crt, cert: %1$s/%2$s.crt, key: %1$s/%2$s.key}
+                static_host_map: {"%3$s": ["%4$s:%5$d"]}
+                lighthouse: {am_lighthouse: %6$s, interval: 60, hosts: [%7$s]}
+                listen: {host: 0.0.0.0, port: %5$d}
+                tun: {dev: nebula1, mtu: 1300}
+                firewall:
+                  outbound: [{port: any, proto: any, host: any}]
+                  inbound: [{port: any, proto: any, host: any}]
+                """.formatted(
+                        directory(),
+                        host.name(),
+                        LIGHTHOUSE,
+                        lighthouse.address(),
+                        NEBULA_PORT,
+                        isLighthouse,
+                        isLighthouse ? "" : "\"" + LIGHTHOUSE + "\""));
+        return host.spawn(
+                Map.of(),
+                network.logDirectory().resolve(host.name() + "-nebula.log"),
+                List.of("nebula", "-config", configFile.toString()));
+    }
+}

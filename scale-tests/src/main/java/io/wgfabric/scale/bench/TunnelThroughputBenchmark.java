@@ -1,0 +1,156 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Compares iperf3 TCP throughput over agent-managed and manually configured WireGuard interfaces on the same two hosts.
+ * The agent is not in the data path, so a ratio other than 1.0 indicates a wrong MTU, a wrong route or noise. Requires
+ * root, iperf3 and wireguard-tools.
+ */
+public final class TunnelThroughputBenchmark {
+    private static final String FABRIC = "fabric";
+    private static final String MANUAL = "by hand";
+
+    private static final String MANUAL_INTERFACE = "wgh0";
+
+    private static final int PORT = 51_900;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final BenchmarkRun run;
+    private final Map<String, List<Double>> rates = new LinkedHashMap<>();
+
+    /**
+     * The contents of the result file. The rates are in bits per second, by network path, with one sample per round.
+     */
+    record BenchmarkResult(String machine, int seconds, Map<String, List<Double>> rates, double ratio) {}
+
+    private TunnelThroughputBenchmark(BenchmarkRun run) {
+        this.run = run;
+    }
+
+    /** Runs the benchmark. {@code -Dbench.rounds} and {@code -Dbench.seconds} set its duration. */
+    public static void main(String[] arguments) throws Exception {
+        try (BenchmarkRun run = BenchmarkRun.begin("throughput");
+                FabricCluster fabric = FabricCluster.of(1, 2)
+                        .withEngine(FabricCluster.Engine.NETNS)
+                        .start()) {
+            fabric.awaitMesh().requireComplete();
+            new TunnelThroughputBenchmark(run).measure(fabric.network(), fabric.node("p1"), fabric.node("p2"));
+        }
+    }
+
+    private void measure(NamespaceNetwork network, FabricNode sender, FabricNode receiver) throws IOException {
+        Address manualAddress = createManualTunnel(network, sender.host(), receiver.host());
+        Map<String, Address> targets = new LinkedHashMap<>();
+        targets.put(FABRIC, receiver.v4());
+        targets.put(MANUAL, manualAddress);
+        targets.put("without WireGuard", receiver.host().address());
+        int seconds = BenchmarkRun.intOption("seconds", 4);
+        Process server = receiver.host()
+                .spawn(Map.of(), network.logDirectory().resolve("iperf3-server.log"), List.of("iperf3", "-s"));
+        try {
+            targets.values().forEach(target -> measureBitsPerSecond(sender.host(), target, 1));
+            for (int round = 0; round < BenchmarkRun.intOption("rounds", 7); round++) {
+                run.sampleLoadAverage();
+                targets.forEach((name, target) -> rates.computeIfAbsent(name, key -> new ArrayList<>())
+                        .add(measureBitsPerSecond(sender.host(), target, seconds)));
+            }
+        } finally {
+            server.destroyForcibly();
+        }
+        List<Double> ratios = new ArrayList<>();
+        List<Double> fabricRates = rates.getOrDefault(FABRIC, List.of());
+        List<Double> manualRates = rates.getOrDefault(MANUAL, List.of());
+        for (int round = 0; round < fabricRates.size(); round++) {
+            ratios.add(fabricRates.get(round) / manualRates.get(round));
+        }
+        Table table = new Table("way", "median Mbit/s", "least", "most");
+        rates.forEach((name, samples) -> table.row(
+                name,
+                formatMegabits(BenchmarkRun.median(samples)),
+                formatMegabits(samples.stream().mapToDouble(rate -> rate).min().orElse(0)),
+                formatMegabits(BenchmarkRun.max(samples))));
+        double ratio = BenchmarkRun.median(ratios);
+        run.printTable(table);
+        BenchmarkRun.print(
+                "fabric / by hand: %.3f, the median of %d rounds. %s", ratio, ratios.size(), run.describeMachine());
+        run.writeResults(new BenchmarkResult(run.describeMachine(), seconds, rates, ratio));
+    }
+
+    private static String formatMegabits(double bitsPerSecond) {
+        return String.format(Locale.ROOT, "%,.0f", bitsPerSecond / 1e6);
+    }
+
+    /** Measures the throughput of one TCP connection to an iperf3 server. */
+    static double measureBitsPerSecond(NamespaceHost from, Address to, int seconds) {
+        List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
+        Shell.Result result = from.run(TIMEOUT, Map.of(), command);
+        if (!result.ok()) {
+            throw new LabException("iperf3 failed: " + result.reason() + result.out());
+        }
+        return Json.mapper()
+                .readTree(result.out())
+                .path("end")
+                .path("sum_received")
+                .path("bits_per_second")
+                .asDouble(0);
+    }
+
+    /** Configures a WireGuard tunnel between two hosts and returns the receiver's tunnel address. */
+    private static Address createManualTunnel(NamespaceNetwork network, NamespaceHost sender, NamespaceHost receiver) {
+        Address senderAddress = Address.parse("192.168.77.1");
+        Address receiverAddress = Address.parse("192.168.77.2");
+        String senderKey = createInterface(network, sender, senderAddress);
+        String receiverKey = createInterface(network, receiver, receiverAddress);
+        addPeer(sender, receiverKey, receiverAddress, receiver);
+        addPeer(receiver, senderKey, senderAddress, sender);
+        return receiverAddress;
+    }
+
+    /** Creates a WireGuard interface on a host and returns its public key. */
+    private static String createInterface(NamespaceNetwork network, NamespaceHost host, Address address) {
+        if (network.kernelHasWireGuard()) {
+            host.runChecked("ip", "link", "add", MANUAL_INTERFACE, "type", "wireguard");
+        } else {
+            host.runChecked("wireguard-go", MANUAL_INTERFACE);
+        }
+        String keyFile =
+                network.directory().resolve(host.name() + "-by-hand.key").toString();
+        host.runChecked("sh", "-c", "umask 077; wg genkey >\"$0\"", keyFile);
+        host.runChecked("wg", "set", MANUAL_INTERFACE, "listen-port", Integer.toString(PORT), "private-key", keyFile);
+        host.runChecked("ip", "addr", "add", address + "/24", "dev", MANUAL_INTERFACE);
+        host.runChecked("ip", "link", "set", MANUAL_INTERFACE, "mtu", Integer.toString(Netmap.DEFAULT_MTU), "up");
+        return host.runChecked("wg", "show", MANUAL_INTERFACE, "public-key")
+                .out()
+                .strip();
+    }
+
+    private static void addPeer(NamespaceHost host, String publicKey, Address address, NamespaceHost peerHost) {
+        host.runChecked(
+                "wg",
+                "set",
+                MANUAL_INTERFACE,
+                "peer",
+                publicKey,
+                "allowed-ips",
+                address + "/32",
+                "endpoint",
+                peerHost.address() + ":" + PORT);
+    }
+}
