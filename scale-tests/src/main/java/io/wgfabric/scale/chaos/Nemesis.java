@@ -23,15 +23,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does harm at random, several kinds at once but mostly to a minority, and heals each after a bounded time. Its actions
- * follow from the seed and from who leads when. Runs from {@link #start} to {@link #stop}.
+ * Injects random, overlapping faults, mostly into a minority of the managers, and heals each after a bounded time. The
+ * schedule depends only on the seed and on which manager is leader at each point. Runs from {@link #start} to
+ * {@link #stop}.
  */
 final class Nemesis {
-    private static final int SMALL = 3;
-    private static final int LARGE = 5;
+    private static final int MIN_CLUSTER_SIZE = 3;
+    private static final int MAX_CLUSTER_SIZE = 5;
 
-    /** The kinds of harm. */
-    private enum Kind {
+    /** The types of fault that the nemesis injects. */
+    private enum FaultType {
         KILL(true, false),
         KILL_LEADER(true, false),
         PAUSE(true, false),
@@ -55,212 +56,221 @@ final class Nemesis {
         PAUSE_MAJORITY(true, true),
         CUT_MAJORITY(true, true);
 
-        /** Whether its victims count as down. */
-        final boolean down;
+        /** Whether the victims count as unavailable for the quorum. */
+        final boolean takesVictimsDown;
 
-        final boolean majority;
+        final boolean affectsMajority;
 
-        Kind(boolean down, boolean majority) {
-            this.down = down;
-            this.majority = majority;
+        FaultType(boolean takesVictimsDown, boolean affectsMajority) {
+            this.takesVictimsDown = takesVictimsDown;
+            this.affectsMajority = affectsMajority;
         }
 
-        boolean changesMembers() {
+        boolean changesMembership() {
             return this == EMPTY_DISK || this == REPLACE || this == RESIZE;
         }
 
-        String text() {
+        String label() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
-    private record Active(Kind kind, Set<FabricNode> victims) {}
+    private record ActiveFault(FaultType type, Set<FabricNode> victims) {}
 
-    private final Quorum cluster;
-    private final Ledger ledger;
+    private final ChaosCluster cluster;
+    private final HistoryRecorder recorder;
     private final Random random;
-    private final Path log;
-    private final Harm harm;
-    private final List<Active> active = new CopyOnWriteArrayList<>();
-    private final List<Thread> healing = new CopyOnWriteArrayList<>();
-    private final Semaphore membership = new Semaphore(1);
-    private final Map<String, Integer> counts = new TreeMap<>();
+    private final Path logFile;
+    private final FaultInjector injector;
+    private final List<ActiveFault> activeFaults = new CopyOnWriteArrayList<>();
+    private final List<Thread> faultThreads = new CopyOnWriteArrayList<>();
+    private final Semaphore membershipPermit = new Semaphore(1);
+    private final Map<String, Integer> faultCounts = new TreeMap<>();
     private final Thread thread = new Thread(this::run, "chaos-nemesis");
-    private volatile @Nullable WriteGaps outages;
+    private volatile @Nullable WriteOutageTracker outages;
     private volatile boolean stopped;
 
-    /** @param length the length of the whole run */
-    Nemesis(Quorum cluster, Ledger ledger, Duration length, long seed) {
+    /** Creates a nemesis for a run of the given total duration. */
+    Nemesis(ChaosCluster cluster, HistoryRecorder recorder, Duration runDuration, long seed) {
         this.cluster = cluster;
-        this.ledger = ledger;
+        this.recorder = recorder;
         random = new Random(seed);
-        log = cluster.fabric.logDirectory().resolve("nemesis.log");
-        harm = new Harm(cluster, length);
+        logFile = cluster.fabric.logDirectory().resolve("nemesis.log");
+        injector = new FaultInjector(cluster, runDuration);
         thread.setDaemon(true);
     }
 
-    void start(WriteGaps told) {
-        outages = told;
+    void start(WriteOutageTracker tracker) {
+        outages = tracker;
         thread.start();
     }
 
-    /** Begins nothing more, and returns when all is healed. */
+    /** Stops injecting faults and waits until all active faults have been healed. */
     void stop() throws InterruptedException {
         stopped = true;
         thread.join();
-        for (Thread each : healing) {
-            each.join();
+        for (Thread faultThread : faultThreads) {
+            faultThread.join();
         }
     }
 
-    /** Returns the faults of now, for people. */
-    String active() {
-        return active.stream()
-                .map(each -> each.kind().text() + " "
-                        + each.victims().stream().map(FabricNode::name).sorted().collect(Collectors.joining("+")))
+    /** Returns a human-readable description of the active faults. */
+    String describeActiveFaults() {
+        return activeFaults.stream()
+                .map(fault -> fault.type().label() + " "
+                        + fault.victims().stream()
+                                .map(FabricNode::name)
+                                .sorted()
+                                .collect(Collectors.joining("+")))
                 .collect(Collectors.joining(", "));
     }
 
-    /** Returns how often each kind was done. */
-    synchronized Map<String, Integer> counts() {
-        return new TreeMap<>(counts);
+    /** Returns how many faults of each type have been injected. */
+    synchronized Map<String, Integer> faultCounts() {
+        return new TreeMap<>(faultCounts);
     }
 
-    /** Returns how many faults have begun. */
-    synchronized int total() {
-        return counts.values().stream().mapToInt(Integer::intValue).sum();
+    /** Returns the total number of faults injected so far. */
+    synchronized int totalFaults() {
+        return faultCounts.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    private synchronized void count(Kind kind) {
-        counts.merge(kind.text(), 1, Integer::sum);
+    private synchronized void countFault(FaultType type) {
+        faultCounts.merge(type.label(), 1, Integer::sum);
     }
 
     private void run() {
-        // A pull is the first of all, so that the shortest run has one.
-        List<Kind> next = new ArrayList<>(List.of(Kind.PULL));
+        // Start with an isolation fault, so that even the shortest run has one.
+        List<FaultType> pending = new ArrayList<>(List.of(FaultType.PULL));
         while (!stopped) {
-            if (next.isEmpty()) {
-                next.addAll(List.of(Kind.values()));
-                Collections.shuffle(next, random);
+            if (pending.isEmpty()) {
+                pending.addAll(List.of(FaultType.values()));
+                Collections.shuffle(pending, random);
             }
-            // A kind that cannot be done now is for later, so every kind comes as often as every other.
-            for (int i = 0; i < next.size(); i++) {
-                if (begin(next.get(i))) {
-                    next.remove(i);
+            // Defer faults that cannot run now instead of skipping them, so that all types occur equally often.
+            for (int i = 0; i < pending.size(); i++) {
+                if (tryStartFault(pending.get(i))) {
+                    pending.remove(i);
                     break;
                 }
             }
-            Harm.sleep(300 + random.nextInt(1_500));
+            FaultInjector.sleep(300 + random.nextInt(1_500));
         }
     }
 
-    private boolean begin(Kind kind) {
-        boolean moves = kind == Kind.MOVE || kind == Kind.MOVE_ALL;
-        if ((moves && !Harm.RARE)
-                || (kind == Kind.CLOCK && ClockSkewInjector.library().isEmpty())) {
+    private boolean tryStartFault(FaultType type) {
+        boolean changesAddress = type == FaultType.MOVE || type == FaultType.MOVE_ALL;
+        if ((changesAddress && !FaultInjector.RARE_FAULTS)
+                || (type == FaultType.CLOCK && ClockSkewInjector.library().isEmpty())) {
             return true;
         }
-        if ((kind.changesMembers() || kind.majority) && !membership.tryAcquire()) {
+        if ((type.changesMembership() || type.affectsMajority) && !membershipPermit.tryAcquire()) {
             return false;
         }
         List<FabricNode> members;
-        Active fault;
-        synchronized (active) {
+        ActiveFault fault;
+        synchronized (activeFaults) {
             members = cluster.members();
-            Set<FabricNode> victims = victims(kind, members, affected());
-            if (victims.isEmpty() && kind != Kind.RESIZE) {
-                release(kind);
+            Set<FabricNode> victims = selectVictims(type, members, affectedNodes());
+            if (victims.isEmpty() && type != FaultType.RESIZE) {
+                releaseMembershipPermit(type);
                 return false;
             }
-            fault = new Active(kind, victims);
-            active.add(fault);
+            fault = new ActiveFault(type, victims);
+            activeFaults.add(fault);
         }
-        health();
-        count(kind);
+        updateQuorumHealth();
+        countFault(type);
         long seed = random.nextLong();
-        Thread healer = new Thread(() -> harm(fault, members, new Random(seed)), "chaos-" + kind.text());
-        healer.setDaemon(true);
-        healing.add(healer);
-        healer.start();
+        Thread faultThread = new Thread(() -> runFault(fault, members, new Random(seed)), "chaos-" + type.label());
+        faultThread.setDaemon(true);
+        faultThreads.add(faultThread);
+        faultThread.start();
         return true;
     }
 
-    /** Lets the next change of members begin. There is one at a time, and none waits for a majority that is down. */
-    private void release(Kind kind) {
-        if (kind.changesMembers() || kind.majority) {
-            membership.release();
+    /** Allows the next membership change. Only one runs at a time, and never while a majority is down. */
+    private void releaseMembershipPermit(FaultType type) {
+        if (type.changesMembership() || type.affectsMajority) {
+            membershipPermit.release();
         }
     }
 
-    private Set<FabricNode> affected() {
-        return active.stream().flatMap(each -> each.victims().stream()).collect(Collectors.toSet());
+    private Set<FabricNode> affectedNodes() {
+        return activeFaults.stream().flatMap(fault -> fault.victims().stream()).collect(Collectors.toSet());
     }
 
-    private Set<FabricNode> victims(Kind kind, List<FabricNode> members, Set<FabricNode> affected) {
+    private Set<FabricNode> selectVictims(FaultType type, List<FabricNode> members, Set<FabricNode> affected) {
         int minority = (members.size() - 1) / 2;
-        if (kind.majority) {
+        if (type.affectsMajority) {
             if (!affected.isEmpty()) {
                 return Set.of();
             }
             List<FabricNode> shuffled = new ArrayList<>(members);
             Collections.shuffle(shuffled, random);
-            int count =
-                    kind == Kind.MOVE_ALL ? members.size() : minority + 1 + random.nextInt(members.size() - minority);
+            int count = type == FaultType.MOVE_ALL
+                    ? members.size()
+                    : minority + 1 + random.nextInt(members.size() - minority);
             return new HashSet<>(shuffled.subList(0, count));
         }
         if (affected.size() >= minority) {
             return Set.of();
         }
-        boolean leader = kind.text().endsWith("-leader");
-        List<FabricNode> possible = leader ? cluster.leader().map(List::of).orElse(List.of()) : members;
-        List<FabricNode> free =
-                possible.stream().filter(host -> !affected.contains(host)).toList();
-        return free.isEmpty() || kind == Kind.RESIZE ? Set.of() : Set.of(free.get(random.nextInt(free.size())));
+        boolean targetsLeader = type.label().endsWith("-leader");
+        List<FabricNode> candidates =
+                targetsLeader ? cluster.leader().map(List::of).orElse(List.of()) : members;
+        List<FabricNode> unaffected =
+                candidates.stream().filter(host -> !affected.contains(host)).toList();
+        return unaffected.isEmpty() || type == FaultType.RESIZE
+                ? Set.of()
+                : Set.of(unaffected.get(random.nextInt(unaffected.size())));
     }
 
-    private void harm(Active fault, List<FabricNode> members, Random dice) {
-        note("begin " + fault.kind().text() + " " + fault.victims());
+    private void runFault(ActiveFault fault, List<FabricNode> members, Random faultRandom) {
+        log("begin " + fault.type().label() + " " + fault.victims());
         try {
-            switch (fault.kind()) {
-                case KILL, KILL_LEADER, KILL_MAJORITY -> harm.kill(fault.victims(), dice);
-                case PAUSE, PAUSE_LEADER, PAUSE_MAJORITY -> harm.pause(fault.victims(), dice);
-                case PULL, PULL_LEADER -> harm.pull(fault.victims(), dice);
-                case CUT_OFF, CUT_OFF_LEADER, CUT_MAJORITY -> harm.cutOff(fault.victims(), members, true, true, dice);
-                case CUT_OUTGOING -> harm.cutOff(fault.victims(), members, true, false, dice);
-                case CUT_INCOMING -> harm.cutOff(fault.victims(), members, false, true, dice);
-                case CUT_LINE -> harm.cutLine(fault.victims(), members, false, dice);
-                case CUT_LINE_FOR_LONG -> harm.cutLine(fault.victims(), members, true, dice);
-                case SLOW -> harm.slow(fault.victims(), dice);
-                case CLOCK -> harm.shiftClock(fault.victims(), dice);
-                case MOVE, MOVE_ALL -> harm.move(fault.victims());
-                case EMPTY_DISK -> emptyDisk(fault.victims());
+            switch (fault.type()) {
+                case KILL, KILL_LEADER, KILL_MAJORITY -> injector.kill(fault.victims(), faultRandom);
+                case PAUSE, PAUSE_LEADER, PAUSE_MAJORITY -> injector.pause(fault.victims(), faultRandom);
+                case PULL, PULL_LEADER -> injector.isolate(fault.victims(), faultRandom);
+                case CUT_OFF, CUT_OFF_LEADER, CUT_MAJORITY ->
+                    injector.partition(fault.victims(), members, true, true, faultRandom);
+                case CUT_OUTGOING -> injector.partition(fault.victims(), members, true, false, faultRandom);
+                case CUT_INCOMING -> injector.partition(fault.victims(), members, false, true, faultRandom);
+                case CUT_LINE -> injector.partitionPair(fault.victims(), members, false, faultRandom);
+                case CUT_LINE_FOR_LONG -> injector.partitionPair(fault.victims(), members, true, faultRandom);
+                case SLOW -> injector.degradeNetwork(fault.victims(), faultRandom);
+                case CLOCK -> injector.skewClocks(fault.victims(), faultRandom);
+                case MOVE, MOVE_ALL -> injector.changeAddresses(fault.victims());
+                case EMPTY_DISK -> wipeDisks(fault.victims());
                 case REPLACE -> replace(fault.victims());
                 case RESIZE -> resize();
             }
         } catch (LabException e) {
-            ledger.violation(fault.kind().text() + " " + fault.victims() + " cannot be healed: " + e.getMessage());
+            recorder.recordViolation(
+                    fault.type().label() + " " + fault.victims() + " cannot be healed: " + e.getMessage());
         } catch (RuntimeException e) {
             e.printStackTrace(System.out);
-            ledger.violation("the test itself failed: " + e);
+            recorder.recordViolation("the test itself failed: " + e);
         } finally {
-            active.remove(fault);
-            release(fault.kind());
-            health();
-            note("end " + fault.kind().text() + " " + fault.victims());
+            activeFaults.remove(fault);
+            releaseMembershipPermit(fault.type());
+            updateQuorumHealth();
+            log("end " + fault.type().label() + " " + fault.victims());
         }
     }
 
     /**
-     * Empties the disks of managers. One that lost its disk must not act under its old id: it cannot start, and comes
-     * back as another.
+     * Wipes managers' disks. A manager that lost its data must not act under its old ID, so it must fail to start and
+     * then rejoin as a new member.
      */
-    private void emptyDisk(Set<FabricNode> victims) {
+    private void wipeDisks(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             host.kill();
             TestFiles.deleteRecursively(host.host().dataDirectory());
             host.relaunch();
             if (host.machine().awaitExit() == 0) {
-                ledger.violation(host + " started from an empty disk");
+                recorder.recordViolation(host + " started from an empty disk");
             }
             cluster.remove(host);
             host.wipe();
@@ -270,17 +280,17 @@ final class Nemesis {
 
     private void replace(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
-            retire(host);
-            List<FabricNode> free = cluster.free();
-            cluster.join(free.get(0));
+            decommission(host);
+            List<FabricNode> spareHosts = cluster.spareHosts();
+            cluster.join(spareHosts.get(0));
         }
     }
 
-    private void retire(FabricNode host) {
+    private void decommission(FabricNode host) {
         cluster.remove(host);
         int status = host.machine().awaitExit();
         if (status != 1) {
-            ledger.violation(host + " was removed and ended with status " + status + "; see "
+            recorder.recordViolation(host + " was removed and ended with status " + status + "; see "
                     + host.local().logFile());
         }
         host.wipe();
@@ -288,57 +298,60 @@ final class Nemesis {
 
     private void resize() {
         List<FabricNode> members = cluster.members();
-        if (members.size() >= LARGE) {
-            while (cluster.members().size() > SMALL) {
-                retireOne();
-                Harm.sleep(100);
+        if (members.size() >= MAX_CLUSTER_SIZE) {
+            while (cluster.members().size() > MIN_CLUSTER_SIZE) {
+                decommissionOne();
+                FaultInjector.sleep(100);
             }
             return;
         }
-        while (cluster.members().size() < LARGE) {
-            cluster.join(cluster.free().get(0));
-            health();
+        while (cluster.members().size() < MAX_CLUSTER_SIZE) {
+            cluster.join(cluster.spareHosts().get(0));
+            updateQuorumHealth();
         }
     }
 
-    /** Removes a manager, but none that has another fault now: it could not stop, and would be waited for. */
-    private void retireOne() {
-        Active leaving;
-        synchronized (active) {
-            Set<FabricNode> busy = affected();
-            Optional<FabricNode> next = cluster.members().stream()
-                    .filter(host -> !busy.contains(host))
+    /**
+     * Removes one manager that has no active fault. A faulty manager might be unable to exit, which would block the
+     * wait for it.
+     */
+    private void decommissionOne() {
+        ActiveFault removal;
+        synchronized (activeFaults) {
+            Set<FabricNode> affected = affectedNodes();
+            Optional<FabricNode> candidate = cluster.members().stream()
+                    .filter(host -> !affected.contains(host))
                     .findFirst();
-            if (next.isEmpty()) {
+            if (candidate.isEmpty()) {
                 return;
             }
-            leaving = new Active(Kind.RESIZE, Set.of(next.get()));
-            active.add(leaving);
+            removal = new ActiveFault(FaultType.RESIZE, Set.of(candidate.get()));
+            activeFaults.add(removal);
         }
         try {
-            leaving.victims().forEach(this::retire);
+            removal.victims().forEach(this::decommission);
         } finally {
-            active.remove(leaving);
-            health();
+            activeFaults.remove(removal);
+            updateQuorumHealth();
         }
     }
 
-    /** Tells whether a majority is up and connected. */
-    private void health() {
-        WriteGaps told = outages;
-        if (told == null) {
+    /** Reports to the outage tracker whether a quorum is up and connected. */
+    private void updateQuorumHealth() {
+        WriteOutageTracker tracker = outages;
+        if (tracker == null) {
             return;
         }
-        Set<FabricNode> down = active.stream()
-                .filter(each -> each.kind().down)
-                .flatMap(each -> each.victims().stream())
+        Set<FabricNode> down = activeFaults.stream()
+                .filter(fault -> fault.type().takesVictimsDown)
+                .flatMap(fault -> fault.victims().stream())
                 .collect(Collectors.toSet());
         List<FabricNode> members = cluster.members();
         long up = members.stream().filter(host -> !down.contains(host)).count();
-        told.health(up >= members.size() / 2 + 1);
+        tracker.setHasQuorum(up >= members.size() / 2 + 1);
     }
 
-    private void note(String what) {
-        TestFiles.append(log, Instant.now() + " " + what + "\n");
+    private void log(String message) {
+        TestFiles.append(logFile, Instant.now() + " " + message + "\n");
     }
 }

@@ -1,4 +1,4 @@
-/** Real managers under faults. The answers to their clients are compared with what must be true. */
+/** Jepsen-style tests that inject faults into real managers and check the client histories for consistency. */
 @NullMarked
 package io.wgfabric.scale.chaos;
 

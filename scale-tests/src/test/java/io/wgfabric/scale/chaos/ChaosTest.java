@@ -13,59 +13,61 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Real managers under faults. Needs root, and what {@code fabric lab} needs beside nft and e2fsprogs.
+ * Runs fault-injection suites against real manager processes. Requires root, nft, e2fsprogs and the prerequisites of
+ * {@code fabric lab}.
  *
  * <ul>
- *   <li>{@code -Dchaos.managers=3|5}: how many; if not given, a run with three and a run with five
- *   <li>{@code -Dchaos.seconds=60}: how long each run is
- *   <li>{@code -Dchaos.rounds=8}: how often all managers are killed at once
- *   <li>{@code -Dchaos.rare=true}: managers get new addresses too, and clocks jump by days and decades
- *   <li>{@code -Dchaos.seed=N}: repeats the choices of another run, as far as processes can
+ *   <li>{@code -Dchaos.managers=3|5}: number of managers; by default, one run with three and one with five
+ *   <li>{@code -Dchaos.seconds=60}: duration of each run
+ *   <li>{@code -Dchaos.rounds=8}: number of times that all managers are killed at once
+ *   <li>{@code -Dchaos.rare=true}: also change manager addresses and make clocks jump by days or decades
+ *   <li>{@code -Dchaos.seed=N}: repeat the random choices of an earlier run, as far as process timing allows
  * </ul>
  */
 @Tag("chaos")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ChaosTest {
-    private static final int SECONDS = 60;
-    private static final int ROUNDS = 8;
+    private static final int DEFAULT_SECONDS = 60;
+    private static final int DEFAULT_ROUNDS = 8;
 
     private static long seed() {
         return Long.getLong("chaos.seed", new Random().nextInt(1_000_000));
     }
 
-    static Stream<Integer> managers() {
-        Integer given = Integer.getInteger("chaos.managers");
-        return (given == null ? List.of(3, 5) : List.of(given)).stream();
+    static Stream<Integer> clusterSizes() {
+        Integer configured = Integer.getInteger("chaos.managers");
+        return (configured == null ? List.of(3, 5) : List.of(configured)).stream();
     }
 
     @Order(1)
     @ParameterizedTest
-    @MethodSource("managers")
-    void nothingIsLostWhateverHappens(int managers) throws InterruptedException {
-        Suites.everything(managers, Duration.ofSeconds(Integer.getInteger("chaos.seconds", SECONDS)), seed());
+    @MethodSource("clusterSizes")
+    void losesNoDataUnderRandomFaults(int clusterSize) throws InterruptedException {
+        ChaosScenarios.randomFaults(
+                clusterSize, Duration.ofSeconds(Integer.getInteger("chaos.seconds", DEFAULT_SECONDS)), seed());
     }
 
     @Order(2)
     @Test
-    void whatWasAcknowledgedSurvivesTheEndOfAllManagersAtOnce() throws InterruptedException {
-        Suites.killAll(3, Integer.getInteger("chaos.rounds", ROUNDS), seed());
+    void acknowledgedWritesSurviveCrashOfAllManagers() throws InterruptedException {
+        ChaosScenarios.killAll(3, Integer.getInteger("chaos.rounds", DEFAULT_ROUNDS), seed());
     }
 
     @Order(3)
     @Test
-    void aManagerWhoseDiskFailsStopsAndSaysWhy() throws InterruptedException {
-        Suites.disks(seed());
+    void managerStopsAndReportsDiskFailure() throws InterruptedException {
+        ChaosScenarios.diskFaults(seed());
     }
 
     @Order(4)
     @Test
-    void aManagerThatCannotBeReachedHoldsNobodyUp() throws InterruptedException {
-        Suites.blackhole(seed());
+    void blackholedManagerDoesNotBlockClients() throws InterruptedException {
+        ChaosScenarios.blackhole(seed());
     }
 
     @Order(5)
     @Test
-    void aMachineThatVanishesHoldsNobodyUp() throws InterruptedException {
-        Suites.pulls(seed());
+    void disconnectedHostDoesNotBlockClients() throws InterruptedException {
+        ChaosScenarios.isolateMembers(seed());
     }
 }

@@ -32,8 +32,9 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends 200 joins at once with one single-use token, through three managers whose leader is killed in the middle, each
- * time at another point (TS-2025-007, a one-off key used twice). {@code -Dfabric.joins.rounds} says how often.
+ * Verifies that a single-use token admits exactly one of 200 concurrent joins, even if the leader crashes. The joins go
+ * through three managers, and each round kills the leader at a different point. Guards against the flaw of TS-2025-007
+ * (a one-off key used twice). {@code -Dfabric.joins.rounds} sets the number of rounds.
  */
 @Timeout(1_800)
 @Tag("integration")
@@ -42,95 +43,101 @@ class SingleUseTokenTest {
     private static final int JOINS = 200;
     private static final int MANAGERS = 3;
 
-    /** The number of begun and ended joins, of 200 each, at which the leader is killed, round by round. */
-    private static final int[] KILL_AT = {210, 100, 150, 190, 201, 202, 205, 225, 250, 300};
+    /** The point at which each round kills the leader, as the sum of started and finished joins (up to 200 each). */
+    private static final int[] KILL_STEPS = {210, 100, 150, 190, 201, 202, 205, 225, 250, 300};
 
     /**
-     * The number of altered tokens. They are refused before they become commands, and the audit chain has their number.
+     * The number of joins with a forged token. They are rejected before they become commands, so the audit log records
+     * only their count.
      */
-    private static final int FORGED = 20;
+    private static final int FORGED_JOINS = 20;
 
-    private static final Pattern COUNTED = Pattern.compile("refused (\\d+) times: token-malformed");
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Pattern REJECTION_COUNT = Pattern.compile("refused (\\d+) times: token-malformed");
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final FabricCluster managers = FabricCluster.of(MANAGERS, 0)
+    private final FabricCluster cluster = FabricCluster.of(MANAGERS, 0)
             .withEngine(FabricCluster.Engine.PROCESS)
             .start();
 
     @AfterEach
     void stop() {
-        managers.close();
+        cluster.close();
     }
 
     @Test
-    void oneOf200JoinsWinsWhileTheLeaderDies() throws Exception {
+    void admitsOneOf200ConcurrentJoinsDuringLeaderCrash() throws Exception {
 
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode leader = managers.leader();
-            race("round " + (round + 1) + " of " + ROUNDS, leader, KILL_AT[round % KILL_AT.length]);
+            FabricNode leader = cluster.leader();
+            runRound("round " + (round + 1) + " of " + ROUNDS, leader, KILL_STEPS[round % KILL_STEPS.length]);
             if (round + 1 < ROUNDS) {
                 leader.restart();
-                managers.awaitConsistentState();
+                cluster.awaitConsistentState();
             }
         }
     }
 
-    private void race(String round, FabricNode leader, int killAt) throws Exception {
-        JsonNode token = managers.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer", "uses", 1));
-        int nodesBefore = nodes();
-        long auditedBefore = audited(false);
-        long refusedBefore = audited(true);
-        forge(leader, token.path("token").asString(""));
-        AtomicInteger killed = new AtomicInteger();
-        JoinRace race = new JoinRace(
-                managers.managers().stream()
-                        .map(each -> client(
-                                each,
+    private void runRound(String round, FabricNode leader, int killStep) throws Exception {
+        JsonNode token = cluster.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer", "uses", 1));
+        int nodesBefore = nodeCount();
+        long auditCursor = lastAuditEntryNumber(false);
+        long nodeAuditCursor = lastAuditEntryNumber(true);
+        joinWithForgedToken(leader, token.path("token").asString(""));
+        AtomicInteger killCount = new AtomicInteger();
+        ConcurrentJoinDriver driver = new ConcurrentJoinDriver(
+                cluster.managers().stream()
+                        .map(manager -> client(
+                                manager,
                                 JoinToken.parseUnverified(token.path("token").asString())))
                         .toList(),
-                killAt,
+                killStep,
                 () -> {
                     leader.kill();
-                    killed.incrementAndGet();
+                    killCount.incrementAndGet();
                 });
 
-        long began = System.nanoTime();
-        List<JoinRace.Finish> finishes = race.run(token.path("token").asString(""), JOINS);
-        long millis = (System.nanoTime() - began) / 1_000_000;
+        long startNanos = System.nanoTime();
+        List<ConcurrentJoinDriver.JoinResult> results =
+                driver.run(token.path("token").asString(""), JOINS);
+        long millis = (System.nanoTime() - startNanos) / 1_000_000;
 
-        assertEquals(1, killed.get(), round);
-        List<String> winners = finishes.stream()
-                .filter(JoinRace.Finish::admitted)
-                .map(JoinRace.Finish::ending)
+        assertEquals(1, killCount.get(), round);
+        List<String> admitted = results.stream()
+                .filter(ConcurrentJoinDriver.JoinResult::isAdmitted)
+                .map(ConcurrentJoinDriver.JoinResult::outcome)
                 .toList();
-        assertEquals(1, winners.size(), round + ": " + winners);
+        assertEquals(1, admitted.size(), round + ": " + admitted);
         assertEquals(
                 JOINS - 1,
-                finishes.stream()
-                        .filter(f -> f.ending().equals("token-used-up"))
+                results.stream()
+                        .filter(result -> result.outcome().equals("token-used-up"))
                         .count(),
                 round);
-        assertEquals(nodesBefore + 1, nodes(), round);
-        JsonNode row = managers.restClient()
+        assertEquals(nodesBefore + 1, nodeCount(), round);
+        JsonNode tokenInfo = cluster.restClient()
                 .sendWithRetry("GET", "/v1/tokens/" + token.path("id").asString(""), null);
-        assertEquals(1, row.path("used").asInt(), round);
+        assertEquals(1, tokenInfo.path("used").asInt(), round);
         assertEquals(
-                winners, row.path("nodes").valueStream().map(JsonNode::asString).toList(), round);
-        assertAuditNamesAll(round, auditedBefore, token.path("id").asString(""), finishes);
-        Await.until(round, PATIENCE, () -> counted(refusedBefore) == FORGED);
+                admitted,
+                tokenInfo.path("nodes").valueStream().map(JsonNode::asString).toList(),
+                round);
+        assertEachJoinAuditedOnce(round, auditCursor, token.path("id").asString(""), results);
+        Await.until(round, TIMEOUT, () -> countRejections(nodeAuditCursor) == FORGED_JOINS);
         System.out.printf(
                 "%s: %s was killed at %d of %d; admitted %s, refused %d; %d were not told at first, and settled; %d ms%n",
                 round,
                 leader.name(),
-                killAt,
+                killStep,
                 2 * JOINS,
-                winners.get(0),
+                admitted.get(0),
                 JOINS - 1,
-                finishes.stream().filter(f -> f.unknown() > 0).count(),
+                results.stream()
+                        .filter(result -> result.indeterminateAttempts() > 0)
+                        .count(),
                 millis);
     }
 
-    /** Returns the client of a node that wants to join at a manager. */
+    /** Returns a client with which a new node can join through the given manager. */
     private static ControlClient client(FabricNode manager, JoinToken token) {
         return new ControlClient(
                 TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
@@ -139,62 +146,63 @@ class SingleUseTokenTest {
     }
 
     /**
-     * Asserts that the audit chain has one entry for each join, whichever managers it went through and however often it
-     * was repeated.
+     * Asserts that the audit log has exactly one entry per join, regardless of retries and of the managers involved.
      */
-    private void assertAuditNamesAll(String round, long after, String token, List<JoinRace.Finish> finishes) {
-        Map<String, String> audited = new HashMap<>();
-        for (JsonNode entry : audit(false, after)) {
-            if (entry.path("actor").path("id").asString("").equals(token)) {
+    private void assertEachJoinAuditedOnce(
+            String round, long cursor, String tokenId, List<ConcurrentJoinDriver.JoinResult> results) {
+        Map<String, String> actual = new HashMap<>();
+        for (JsonNode entry : auditEntries(false, cursor)) {
+            if (entry.path("actor").path("id").asString("").equals(tokenId)) {
                 String outcome = entry.path("outcome").asString("");
-                String ending =
+                String joinOutcome =
                         outcome.equals("accepted") ? entry.path("subject").asString("") : outcome;
                 assertNull(
-                        audited.put(entry.path("request").asString(""), ending), round + ": decided twice: " + entry);
+                        actual.put(entry.path("request").asString(""), joinOutcome),
+                        round + ": decided twice: " + entry);
             }
         }
         Map<String, String> expected = new HashMap<>();
-        finishes.forEach(finish -> expected.put(finish.audited(), finish.ending()));
-        assertEquals(expected, audited, round);
+        results.forEach(result -> expected.put(result.auditRequestId(), result.outcome()));
+        assertEquals(expected, actual, round);
     }
 
     /**
-     * Joins with altered tokens at a manager that is not killed: refusals that a manager has counted but not yet
-     * recorded are lost with it.
+     * Sends joins with a forged token to a manager that will survive. A killed manager loses the rejections that it has
+     * counted but not yet recorded.
      */
-    private void forge(FabricNode dying, String token) throws IOException {
-        FabricNode survivor = managers.managers().stream()
-                .filter(each -> each != dying)
+    private void joinWithForgedToken(FabricNode leader, String token) throws IOException {
+        FabricNode survivor = cluster.managers().stream()
+                .filter(manager -> manager != leader)
                 .findFirst()
                 .orElseThrow();
         ControlClient client = client(survivor, JoinToken.parseUnverified(token));
         String forged = token.substring(0, token.length() - 20) + "A".repeat(20);
-        for (int i = 0; i < FORGED; i++) {
-            JoinRequest request = JoinRace.request(forged, KeyPairs.generateP256());
-            ControlException refused = assertThrows(
+        for (int i = 0; i < FORGED_JOINS; i++) {
+            JoinRequest request = ConcurrentJoinDriver.newJoinRequest(forged, KeyPairs.generateP256());
+            ControlException rejection = assertThrows(
                     ControlException.class, () -> client.call("POST", "/v1/join", request, JoinResponse.class));
-            assertEquals("token-malformed", refused.slug());
+            assertEquals("token-malformed", rejection.slug());
         }
     }
 
-    /** Returns how many refusals the audit chain counts, in far fewer entries. */
-    private long counted(long after) {
+    /** Returns the total number of rejections in the audit log, which aggregates many of them into one entry. */
+    private long countRejections(long cursor) {
         long sum = 0;
-        for (JsonNode entry : audit(true, after)) {
-            Matcher count = COUNTED.matcher(entry.path("detail").asString(""));
-            sum += count.find() ? Long.parseLong(count.group(1)) : 0;
+        for (JsonNode entry : auditEntries(true, cursor)) {
+            Matcher matcher = REJECTION_COUNT.matcher(entry.path("detail").asString(""));
+            sum += matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
         }
         return sum;
     }
 
-    /** Returns the audit entries after this number, the oldest first. */
-    private List<JsonNode> audit(boolean nodes, long after) {
+    /** Returns the audit entries after the cursor, oldest first. */
+    private List<JsonNode> auditEntries(boolean nodeLog, long cursor) {
         List<JsonNode> entries = new ArrayList<>();
-        long next = after;
+        long next = cursor;
         JsonNode items;
         do {
-            JsonNode page = managers.restClient()
-                    .sendWithRetry("GET", "/v1/audit?limit=500&nodes=" + nodes + "&after=" + next, null);
+            JsonNode page = cluster.restClient()
+                    .sendWithRetry("GET", "/v1/audit?limit=500&nodes=" + nodeLog + "&after=" + next, null);
             items = page.path("items");
             items.forEach(entries::add);
             next = page.path("next").asLong();
@@ -202,16 +210,15 @@ class SingleUseTokenTest {
         return entries;
     }
 
-    /** Returns the number of the newest audit entry. */
-    private long audited(boolean nodes) {
-        return managers.restClient()
-                .sendWithRetry("GET", "/v1/audit?limit=1&nodes=" + nodes, null)
+    private long lastAuditEntryNumber(boolean nodeLog) {
+        return cluster.restClient()
+                .sendWithRetry("GET", "/v1/audit?limit=1&nodes=" + nodeLog, null)
                 .path("next")
                 .asLong();
     }
 
-    private int nodes() {
-        return managers.restClient()
+    private int nodeCount() {
+        return cluster.restClient()
                 .sendWithRetry("GET", "/v1/status", null)
                 .path("nodes")
                 .path("total")

@@ -1,4 +1,4 @@
-/** The suites, in the profile {@code chaos} alone. */
+/** Fault-injection tests that run against real managers. */
 @NullMarked
 package io.wgfabric.scale.chaos;
 

@@ -10,26 +10,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Knows which machines of a cluster have a manager now, and changes that as an operator does. Thread-safe. */
-final class Quorum {
+/**
+ * Tracks which hosts of a chaos test run a manager, and adds and removes managers as an operator would. Thread-safe.
+ */
+final class ChaosCluster {
     final FabricCluster fabric;
-    final LinkFaultInjector links = new LinkFaultInjector();
+    final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final List<FabricNode> members = new CopyOnWriteArrayList<>();
 
-    Quorum(FabricCluster fabric) {
+    ChaosCluster(FabricCluster fabric) {
         this.fabric = fabric;
     }
 
-    /** Starts this many managers, each on the next machine. */
-    void found(int managers) {
-        FabricNode first = free().get(0);
+    /** Bootstraps a cluster with the given number of managers, one per host. */
+    void bootstrap(int managers) {
+        FabricNode first = spareHosts().get(0);
         first.launch(null, "--pool", "10.64.0.0/12", "--pool6", "none");
         first.awaitReady();
         members.add(first);
-        free().subList(0, managers - 1).forEach(this::join);
+        spareHosts().subList(0, managers - 1).forEach(this::join);
     }
 
-    /** Lets a manager join on a machine where none runs; returns once it has a vote. */
+    /** Joins a manager on a spare host and waits until it is a voter. */
     void join(FabricNode host) {
         host.launch(JoinToken.of(
                 fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
@@ -37,7 +39,7 @@ final class Quorum {
         members.add(host);
     }
 
-    /** Removes a manager from the cluster, whether it runs or not. */
+    /** Removes a manager from the cluster, whether or not it is running. */
     void remove(FabricNode host) {
         String id = fabric.restClient()
                 .sendWithRetry("GET", "/v1/nodes/" + host.name(), null)
@@ -47,7 +49,7 @@ final class Quorum {
         members.remove(host);
     }
 
-    /** Waits until a manager answers: it listens only once a majority has confirmed its state. */
+    /** Waits until a manager serves requests. It listens only after a quorum has confirmed its state. */
     void awaitServing(FabricNode host) {
         host.awaitReady();
         Await.until(
@@ -58,17 +60,17 @@ final class Quorum {
                         == 200);
     }
 
-    /** Returns the leader, as the first manager names it that answers. */
+    /** Returns the leader according to the first manager that responds. */
     Optional<FabricNode> leader() {
         String name = fabric.restClient().get("/v1/status").at("/leader/name").asString("");
-        return members.stream().filter(each -> each.name().equals(name)).findFirst();
+        return members.stream().filter(member -> member.name().equals(name)).findFirst();
     }
 
-    /** Waits for a leader, and returns that or a follower. */
-    FabricNode victim(boolean leads) {
+    /** Waits for a leader, then returns the leader or a follower. */
+    FabricNode selectVictim(boolean selectLeader) {
         FabricNode leader = Await.value("a leader", this::leader);
         return members.stream()
-                .filter(each -> (each == leader) == leads)
+                .filter(member -> (member == leader) == selectLeader)
                 .findFirst()
                 .orElseThrow();
     }
@@ -77,8 +79,8 @@ final class Quorum {
         return List.copyOf(members);
     }
 
-    /** Returns the machines without a manager. */
-    List<FabricNode> free() {
+    /** Returns the hosts that run no manager. */
+    List<FabricNode> spareHosts() {
         return fabric.managers().stream()
                 .filter(host -> !members.contains(host))
                 .toList();

@@ -1,0 +1,185 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.api.Actor;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
+import io.wgfabric.simulation.cluster.FabricNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tails the audit log from random managers and checks that every committed client request has exactly one entry. All
+ * entries must form a single hash chain, which shows that no manager ever had a divergent history. Runs on its own
+ * thread.
+ */
+final class AuditLogChecker {
+    private static final int PAGE_SIZE = 1_000;
+
+    private final ChaosCluster cluster;
+    private final HistoryRecorder recorder;
+    private final Random random;
+    private final Map<String, String> outcomes = new HashMap<>();
+    private final Map<String, Integer> joinsByToken = new HashMap<>();
+    private final Thread thread = new Thread(this::run, "chaos-auditor");
+    private long lastEntryNumber;
+    private @Nullable Bytes lastHash = Bytes.of(new byte[32]);
+    private int gaps;
+    private volatile boolean stopped;
+
+    AuditLogChecker(ChaosCluster cluster, HistoryRecorder recorder, long seed) {
+        this.cluster = cluster;
+        this.recorder = recorder;
+        random = new Random(seed);
+        thread.setDaemon(true);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    private void run() {
+        while (!stopped) {
+            List<FabricNode> members = cluster.members();
+            try {
+                fetch(members.get(random.nextInt(members.size())));
+            } catch (RuntimeException e) {
+                if (!stopped) {
+                    recorder.recordViolation("the audit chain cannot be read: " + e);
+                }
+                return;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1_000));
+        }
+    }
+
+    void stop() throws InterruptedException {
+        stopped = true;
+        thread.join(TimeUnit.SECONDS.toMillis(20));
+    }
+
+    /** Fetches a manager's new audit entries and returns whether a quorum confirmed that there are no more. */
+    synchronized boolean fetch(FabricNode host) {
+        while (true) {
+            Optional<JsonNode> page =
+                    cluster.fabric.restClient().get(host, "/v1/audit?limit=" + PAGE_SIZE + "&after=" + lastEntryNumber);
+            if (page.isEmpty()) {
+                return false;
+            }
+            List<AuditEntry> items =
+                    List.of(Json.mapper().treeToValue(page.get().path("items"), AuditEntry[].class));
+            items.forEach(entry -> add(host, entry));
+            if (items.size() < PAGE_SIZE) {
+                return !page.get().path("stale").asBoolean(false);
+            }
+        }
+    }
+
+    private void add(FabricNode host, AuditEntry entry) {
+        Bytes previousHash = lastHash;
+        if (entry.number() != lastEntryNumber + 1) {
+            gaps++;
+            previousHash = null;
+        }
+        if (previousHash != null && !AuditChain.verify(previousHash, entry)) {
+            recorder.recordViolation("the audit chain of " + host + " breaks at entry " + entry.number()
+                    + ": it does not follow from what others have shown before it");
+        }
+        lastEntryNumber = entry.number();
+        lastHash = entry.hash();
+        String request = requestKey(entry);
+        String previousOutcome = outcomes.putIfAbsent(request, entry.outcome());
+        if (previousOutcome != null) {
+            recorder.recordViolation(
+                    "decided twice: request " + request + ", " + previousOutcome + " and " + entry.outcome());
+        }
+        if (entry.action().equals("join-node") && entry.outcome().equals("accepted")) {
+            joinsByToken.merge(entry.actor().id(), 1, Integer::sum);
+        }
+    }
+
+    /**
+     * Returns a unique key for an entry's request. The key includes the actor ID for actors whose request IDs are not
+     * unique within a run.
+     */
+    private static String requestKey(AuditEntry entry) {
+        Actor.Kind kind = entry.actor().kind();
+        boolean isClient = kind == Actor.Kind.OPERATOR || kind == Actor.Kind.TOKEN;
+        return kind + (isClient ? "" : "/" + entry.actor().id()) + "/" + entry.request();
+    }
+
+    synchronized long entryCount() {
+        return lastEntryNumber;
+    }
+
+    synchronized int gapCount() {
+        return gaps;
+    }
+
+    /** Returns the number of accepted joins with the given token in the audit log. */
+    synchronized int joinCount(String token) {
+        return joinsByToken.getOrDefault(token, 0);
+    }
+
+    /**
+     * Checks the responses that clients have received so far against the audit log.
+     *
+     * @return the number of acknowledged requests that are missing from the log
+     */
+    int checkAcknowledged(Duration timeout) {
+        List<ExpectedAuditEntry> expectations = new ArrayList<>();
+        for (ExpectedAuditEntry next = recorder.expectedAuditEntries.poll();
+                next != null;
+                next = recorder.expectedAuditEntries.poll()) {
+            expectations.add(next);
+        }
+        if (!fetchFromAny(cluster.members(), timeout)) {
+            recorder.recordViolation("no manager shows a confirmed audit chain within " + timeout.toSeconds() + " s");
+            return 0;
+        }
+        return compare(expectations);
+    }
+
+    /**
+     * Retries until one of the hosts returns a quorum-confirmed audit log. There may briefly be no leader after a
+     * fault.
+     */
+    boolean fetchFromAny(List<FabricNode> hosts, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (System.nanoTime() < deadline) {
+            for (FabricNode host : hosts) {
+                if (fetch(host)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private synchronized int compare(List<ExpectedAuditEntry> expectations) {
+        int missing = 0;
+        for (ExpectedAuditEntry expected : expectations) {
+            String kind = expected.request().startsWith("join:") ? "TOKEN" : "OPERATOR";
+            String actual = outcomes.get(kind + "/" + expected.request());
+            if (actual == null && gaps == 0) {
+                missing++;
+                recorder.recordViolation("acknowledged and missing in the audit chain: " + expected);
+            } else if (actual != null && expected.outcome() != null && !actual.equals(expected.outcome())) {
+                recorder.recordViolation(
+                        "told " + expected.outcome() + " and decided " + actual + ": " + expected.request());
+            }
+        }
+        return missing;
+    }
+}

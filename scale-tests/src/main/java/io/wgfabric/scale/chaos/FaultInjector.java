@@ -1,0 +1,157 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
+import io.wgfabric.simulation.netns.LinkFaultInjector.BlockedLink;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Injects temporary process, network and clock faults. Each method returns after its fault has been healed.
+ * Thread-safe.
+ */
+final class FaultInjector {
+
+    /** {@code -Dchaos.rare=true} adds manager address changes, and clock jumps of days and decades. */
+    static final boolean RARE_FAULTS = Boolean.getBoolean("chaos.rare");
+
+    /**
+     * The clock offsets to inject: within the certificate skew tolerance, and beyond the lifetime of a cached response,
+     * a token and a manager.
+     */
+    private static final List<Duration> CLOCK_JUMPS = RARE_FAULTS
+            ? List.of(Duration.ofSeconds(20), Duration.ofSeconds(61), Duration.ofDays(2), Duration.ofDays(50 * 365))
+            : List.of(Duration.ofSeconds(20), Duration.ofSeconds(61));
+
+    /** A long partition must outlast the 6 s after which JGroups suspects a member and closes its connections. */
+    private static final int LONG_FAULT_MIN_MILLIS = 12_000;
+
+    private static final int LONG_FAULT_MAX_MILLIS = 60_000;
+    private static final int LONG_FAULT_RUN_DIVISOR = 30;
+
+    private final ChaosCluster cluster;
+    private final int maxLongFaultMillis;
+
+    /**
+     * Creates an injector.
+     *
+     * @param runDuration the duration of the whole run; longer runs get longer partitions, in which TCP backs off
+     *     further
+     */
+    FaultInjector(ChaosCluster cluster, Duration runDuration) {
+        this.cluster = cluster;
+        maxLongFaultMillis = (int) Math.min(
+                LONG_FAULT_MAX_MILLIS,
+                Math.max(LONG_FAULT_MIN_MILLIS, runDuration.toMillis() / LONG_FAULT_RUN_DIVISOR));
+    }
+
+    void kill(Set<FabricNode> victims, Random random) {
+        victims.forEach(host -> host.local().process().destroyForcibly());
+        victims.forEach(FabricNode::kill);
+        sleep(random.nextInt(3_000));
+        victims.forEach(FabricNode::relaunch);
+        victims.forEach(host -> cluster.awaitServing(host));
+    }
+
+    /**
+     * Restarts managers on new addresses, as after network renumbering. If several move, each is given the others' new
+     * addresses.
+     */
+    void changeAddresses(Set<FabricNode> victims) {
+        victims.forEach(host -> host.local().process().destroyForcibly());
+        victims.forEach(FabricNode::kill);
+        for (FabricNode node : victims) {
+            // Cycle through four subnets, keeping the host part of the address.
+            String[] octets = node.address().toString().split("\\.", -1);
+            octets[2] = Integer.toString((Integer.parseInt(octets[2]) + 1) % 4);
+            cluster.fabric.network().changeAddress(node.host(), Address.parse(String.join(".", octets)));
+        }
+        for (FabricNode node : victims) {
+            Stream<String> managerOptions =
+                    victims.stream().filter(other -> other != node).map(other -> "--manager=" + other.apiAddress());
+            node.relaunch(Stream.concat(Stream.of("--advertise=" + node.address()), managerOptions)
+                    .toArray(String[]::new));
+        }
+        victims.forEach(host -> cluster.awaitServing(host));
+    }
+
+    void pause(Set<FabricNode> victims, Random random) {
+        victims.forEach(FabricNode::pause);
+        // Keep half of the pauses short, because a pause close to the election timeout is the harder case.
+        sleep(random.nextBoolean() ? 200 + random.nextInt(800) : 1_000 + random.nextInt(9_000));
+        victims.forEach(FabricNode::unpause);
+    }
+
+    /** Silently isolates hosts from the whole network, including their clients. */
+    void isolate(Set<FabricNode> victims, Random random) {
+        victims.forEach(host -> cluster.linkFaults.setIsolated(host.host(), true));
+        sleep(longFaultMillis(random));
+        victims.forEach(host -> cluster.linkFaults.setIsolated(host.host(), false));
+        victims.forEach(host -> cluster.awaitServing(host));
+    }
+
+    void partition(
+            Set<FabricNode> victims, List<FabricNode> members, boolean outgoing, boolean incoming, Random random) {
+        List<BlockedLink> links = new ArrayList<>();
+        for (FabricNode victim : victims) {
+            for (FabricNode other : members) {
+                if (!victim.equals(other)) {
+                    if (outgoing) {
+                        links.add(new BlockedLink(victim.host(), other.host()));
+                    }
+                    if (incoming) {
+                        links.add(new BlockedLink(other.host(), victim.host()));
+                    }
+                }
+            }
+        }
+        blockLinks(links.stream().distinct().toList(), 500 + random.nextInt(8_000));
+    }
+
+    /** Partitions a victim from one other member, while both can still reach all the others. */
+    void partitionPair(Set<FabricNode> victims, List<FabricNode> members, boolean longLasting, Random random) {
+        FabricNode victim = victims.iterator().next();
+        List<FabricNode> others =
+                members.stream().filter(host -> !host.equals(victim)).toList();
+        FabricNode other = others.get(random.nextInt(others.size()));
+        blockLinks(
+                List.of(new BlockedLink(victim.host(), other.host()), new BlockedLink(other.host(), victim.host())),
+                longLasting ? longFaultMillis(random) : 500 + random.nextInt(8_000));
+    }
+
+    private void blockLinks(List<BlockedLink> links, int millis) {
+        cluster.linkFaults.block(links);
+        sleep(millis);
+        cluster.linkFaults.unblock(links);
+    }
+
+    private int longFaultMillis(Random random) {
+        return LONG_FAULT_MIN_MILLIS + random.nextInt(maxLongFaultMillis - LONG_FAULT_MIN_MILLIS + 1);
+    }
+
+    void degradeNetwork(Collection<FabricNode> victims, Random random) {
+        victims.forEach(host -> cluster.linkFaults.setDegraded(host.host(), true));
+        sleep(1_000 + random.nextInt(8_000));
+        victims.forEach(host -> cluster.linkFaults.setDegraded(host.host(), false));
+    }
+
+    /** Shifts the clocks of running managers, then resets them. */
+    void skewClocks(Set<FabricNode> victims, Random random) {
+        long jumpSeconds = CLOCK_JUMPS.get(random.nextInt(CLOCK_JUMPS.size())).toSeconds();
+        long offsetSeconds = random.nextBoolean() ? jumpSeconds : -jumpSeconds;
+        victims.forEach(host -> ClockSkewInjector.setOffset(host.local(), offsetSeconds));
+        sleep(2_000 + random.nextInt(10_000));
+        victims.forEach(host -> ClockSkewInjector.setOffset(host.local(), 0));
+    }
+
+    static void sleep(long millis) {
+        Await.sleep(Duration.ofMillis(millis));
+    }
+}

@@ -1,0 +1,164 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;
+import io.wgfabric.scale.chaos.HistoryRecorder.CreatedToken;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.history.AddressLeaseModel;
+import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.machine.LabException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import tools.jackson.databind.JsonNode;
+
+/** Checks the invariants that must hold after all faults have been healed and the workload has stopped. */
+final class FinalStateChecker {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final ChaosCluster cluster;
+    private final HistoryRecorder recorder;
+    private final ChaosWorkload workload;
+    private final AuditLogChecker auditChecker;
+
+    FinalStateChecker(
+            ChaosCluster cluster, HistoryRecorder recorder, ChaosWorkload workload, AuditLogChecker auditChecker) {
+        this.cluster = cluster;
+        this.recorder = recorder;
+        this.workload = workload;
+        this.auditChecker = auditChecker;
+    }
+
+    /** Runs all checks except linearizability. Clients must not write while this runs. */
+    void checkState() {
+        int missing = auditChecker.checkAcknowledged(TIMEOUT);
+        checkDigests();
+        long invoked = System.nanoTime();
+        Map<String, JsonNode> tokens = listAll("tokens");
+        Map<String, JsonNode> nodes = listAll("nodes");
+        long returned = System.nanoTime();
+        for (CreatedToken token : recorder.tokens.values()) {
+            JsonNode row = tokens.get(token.id());
+            if (row == null) {
+                recorder.recordViolation("acknowledged and missing: token " + token.id());
+                continue;
+            }
+            workload.recordTokenRead(token, row, invoked, returned);
+            int used = row.path("used").asInt(-1);
+            if (used != auditChecker.joinCount(token.id()) || used > token.uses()) {
+                recorder.recordViolation("token " + token.id() + " of " + token.uses() + " uses counts " + used
+                        + ", and the audit chain has " + auditChecker.joinCount(token.id()) + " joins with it");
+            }
+        }
+        checkNodes(nodes, invoked, returned);
+        if (missing > 0) {
+            recorder.recordViolation(missing + " acknowledged requests are missing");
+        }
+    }
+
+    private void checkNodes(Map<String, JsonNode> nodes, long invoked, long returned) {
+        for (AdmittedNode node : recorder.nodes.values()) {
+            workload.recordNodeRead(node, nodes.getOrDefault(node.id(), RestClient.parseJson("{}")), invoked, returned);
+        }
+        Map<String, String> ownersByAddress = new HashMap<>();
+        Map<String, String> namesByAddress = new HashMap<>();
+        nodes.forEach((id, row) -> {
+            String name = row.path("name").asString("");
+            row.path("addresses").forEach(address -> {
+                String previousOwner = ownersByAddress.put(address.asString(""), id);
+                if (previousOwner != null) {
+                    recorder.recordViolation("address " + address + " belongs to " + previousOwner + " and to " + id);
+                }
+                namesByAddress.put(address.asString(""), name);
+            });
+            if (row.path("role").asString("").equals("peer") && !recorder.nodes.containsKey(name)) {
+                recorder.recordViolation("a node that nobody was told of: " + row);
+            }
+        });
+        Set<String> fixedAddresses = new HashSet<>();
+        recorder.tokens.values().forEach(token -> {
+            if (token.address() != null && fixedAddresses.add(token.address())) {
+                recorder.addressHistories.add(
+                        token.address(),
+                        Operation.of(
+                                "look",
+                                invoked,
+                                returned,
+                                new AddressLeaseModel.Read(),
+                                new AddressLeaseModel.CurrentHolder(namesByAddress.get(token.address()))));
+            }
+        });
+    }
+
+    /** Waits until all managers reach the same revision and checks that their state digests match. */
+    void checkDigests() {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        Map<String, Long> revisions = new TreeMap<>();
+        while (System.nanoTime() < deadline) {
+            revisions.clear();
+            List<FabricNode> members = cluster.members();
+            for (FabricNode host : members) {
+                cluster.fabric.restClient().get(host, "/v1/status?exact=true").ifPresent(status -> {
+                    long revision = status.path("revision").asLong(0);
+                    recorder.recordDigest(host.name(), status);
+                    revisions.put(host.name(), revision);
+                });
+            }
+            if (revisions.size() == members.size() && new HashSet<>(revisions.values()).size() == 1) {
+                return;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        recorder.recordViolation("the managers do not come to one revision: " + revisions);
+    }
+
+    /** Returns all items of a resource by ID, from a quorum-confirmed read. */
+    private Map<String, JsonNode> listAll(String resource) {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() < deadline) {
+            Map<String, JsonNode> rows = new TreeMap<>();
+            for (FabricNode host : cluster.members()) {
+                if (readAllPages(host, resource, rows)) {
+                    return rows;
+                }
+            }
+        }
+        throw new LabException("no manager shows a confirmed list of " + resource);
+    }
+
+    private boolean readAllPages(FabricNode host, String resource, Map<String, JsonNode> rows) {
+        rows.clear();
+        String cursor = "";
+        while (true) {
+            Optional<JsonNode> page = cluster.fabric
+                    .restClient()
+                    .get(host, "/v1/" + resource + "?limit=1000" + (cursor.isEmpty() ? "" : "&after=" + cursor));
+            if (page.isEmpty() || page.get().path("stale").asBoolean(false)) {
+                return false;
+            }
+            page.get().path("items").forEach(row -> rows.put(row.path("id").asString(""), row));
+            cursor = page.get().path("next").asString("");
+            if (cursor.isEmpty()) {
+                return true;
+            }
+        }
+    }
+
+    /** Checks all histories for linearizability and returns the totals by object type. */
+    Map<String, KeyedHistories.CheckSummary> checkHistories() {
+        Map<String, KeyedHistories.CheckSummary> summaries = new TreeMap<>();
+        summaries.put("tokens", recorder.tokenHistories.check(recorder::recordViolation));
+        summaries.put("nodes", recorder.nodeHistories.check(recorder::recordViolation));
+        summaries.put("addresses", recorder.addressHistories.check(recorder::recordViolation));
+        summaries.put("requests", recorder.responseHistories.check(recorder::recordViolation));
+        return summaries;
+    }
+}

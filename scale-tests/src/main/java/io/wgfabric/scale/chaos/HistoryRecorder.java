@@ -1,0 +1,144 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.history.AddressLeaseModel;
+import io.wgfabric.simulation.history.IdempotencyModel;
+import io.wgfabric.simulation.history.JoinTokenModel;
+import io.wgfabric.simulation.history.NodeLifecycleModel;
+import io.wgfabric.simulation.history.Operation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** Records the responses that chaos test clients receive, the resulting histories and any violations. Thread-safe. */
+final class HistoryRecorder {
+    /**
+     * A join token whose creation was acknowledged.
+     *
+     * @param key the ID of the request that created it
+     * @param text the encoded token
+     * @param address a fixed address, or null
+     */
+    record CreatedToken(
+            String key,
+            String id,
+            String text,
+            int uses,
+            @Nullable String address) {}
+
+    /**
+     * A node whose join was acknowledged.
+     *
+     * @param name the unique name that it requested
+     */
+    record AdmittedNode(String name, String id, String address, CreatedToken token) {}
+
+    /**
+     * An entry that the audit log must contain.
+     *
+     * @param outcome the required outcome, or null if any outcome is allowed
+     */
+    record ExpectedAuditEntry(String request, @Nullable String outcome) {}
+
+    final KeyedHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> tokenHistories =
+            new KeyedHistories<>("token", new JoinTokenModel());
+    final KeyedHistories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
+            nodeHistories = new KeyedHistories<>("node", new NodeLifecycleModel());
+    final KeyedHistories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
+            addressHistories = new KeyedHistories<>("address", new AddressLeaseModel());
+    final KeyedHistories<String, String, String> responseHistories =
+            new KeyedHistories<>("request", new IdempotencyModel());
+
+    final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
+    final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();
+    /** Node IDs by address, taken from join responses. */
+    private final Map<String, String> nodeIdsByAddress = new ConcurrentHashMap<>();
+
+    private final Map<Long, String> digestsByRevision = new ConcurrentHashMap<>();
+    final ConcurrentLinkedQueue<ExpectedAuditEntry> expectedAuditEntries = new ConcurrentLinkedQueue<>();
+    private final List<String> violations = new ArrayList<>();
+
+    final LongAdder ok = new LongAdder();
+    final LongAdder rejected = new LongAdder();
+    final LongAdder initiallyIndeterminate = new LongAdder();
+    final LongAdder failed = new LongAdder();
+    final LongAdder reads = new LongAdder();
+    final LongAdder staleReads = new LongAdder();
+    final LongAdder replays = new LongAdder();
+    final LongAdder internalErrors = new LongAdder();
+    final LongAdder resolved = new LongAdder();
+    final LongAdder indeterminate = new LongAdder();
+    private final AtomicLong highestRevision = new AtomicLong();
+
+    synchronized void recordViolation(String description) {
+        violations.add(description);
+        if (violations.size() <= 20) {
+            System.out.println("VIOLATION: " + description);
+        }
+    }
+
+    synchronized List<String> violations() {
+        return List.copyOf(violations);
+    }
+
+    /**
+     * Returns the highest revision that any quorum-confirmed read has returned. No later read may return a lower one.
+     */
+    long highestRevision() {
+        return highestRevision.get();
+    }
+
+    /**
+     * Records a quorum-confirmed read and checks that it is not stale.
+     *
+     * @param minRevision the highest known revision when the read was invoked
+     */
+    void recordRead(long minRevision, long revision, String source) {
+        if (revision < minRevision) {
+            recordViolation("stale read: " + source + " shows revision " + revision + ", and " + minRevision
+                    + " had been shown before it was asked for");
+        }
+        highestRevision.accumulateAndGet(revision, Math::max);
+    }
+
+    /**
+     * Records the state digest from a manager's status, if present. A busy manager may not have hashed a large state
+     * yet.
+     */
+    void recordDigest(String manager, JsonNode status) {
+        String digest = status.path("digest").asString("");
+        if (!digest.isEmpty()) {
+            long revision = status.path("revision").asLong(0);
+            recordDigest(manager, status.path("digestRevision").asLong(revision), digest);
+        }
+    }
+
+    void recordDigest(String manager, long revision, String digest) {
+        String previous = digestsByRevision.putIfAbsent(revision, digest);
+        if (previous != null && !previous.equals(digest)) {
+            recordViolation("the digest of " + manager + " at revision " + revision + " is " + digest
+                    + ", another's was " + previous);
+        }
+    }
+
+    /** Records the response to a request or to one of its retries. */
+    void recordResponse(String request, long invoked, long returned, String response) {
+        responseHistories.add(request, Operation.of("client", invoked, returned, request, response));
+    }
+
+    void recordJoin(AdmittedNode node) {
+        AdmittedNode previous = nodes.putIfAbsent(node.name(), node);
+        if (previous != null && !previous.equals(node)) {
+            recordViolation("one join, two nodes: " + previous + " and " + node);
+        }
+        String owner = nodeIdsByAddress.putIfAbsent(node.address(), node.id());
+        if (owner != null && !owner.equals(node.id())) {
+            recordViolation("address " + node.address() + " was given to " + owner + " and to " + node.id());
+        }
+    }
+}

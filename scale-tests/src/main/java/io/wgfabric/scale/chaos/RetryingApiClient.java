@@ -1,0 +1,113 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.cluster.RestClient.Completion;
+import io.wgfabric.simulation.cluster.RestClient.Response;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * An API client for chaos tests that tries its preferred manager first, then random ones, always with the same request
+ * ID. Thread-safe.
+ */
+final class RetryingApiClient {
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
+
+    /**
+     * An HTTP request to a manager.
+     *
+     * @param requestId the idempotency key
+     */
+    record ApiRequest(
+            String method,
+            String path,
+            String requestId,
+            @Nullable Object body) {}
+
+    /**
+     * What a client knows about a request: it got a response, the request definitely failed, or the outcome is
+     * indeterminate.
+     */
+    sealed interface RequestOutcome {}
+
+    /**
+     * A definite response, which either accepts or rejects the request.
+     *
+     * @param problemType the last segment of the problem type, or empty
+     */
+    record ApiResponse(int status, JsonNode body, String problemType) implements RequestOutcome {
+        boolean ok() {
+            return status < 300;
+        }
+    }
+
+    /** The request definitely did not take effect ({@code :fail} in Jepsen). */
+    record DefiniteFailure() implements RequestOutcome {}
+
+    /** The request may or may not have taken effect ({@code :info} in Jepsen). */
+    record IndeterminateOutcome() implements RequestOutcome {}
+
+    private final ChaosCluster cluster;
+    private final HistoryRecorder recorder;
+
+    RetryingApiClient(ChaosCluster cluster, HistoryRecorder recorder) {
+        this.cluster = cluster;
+        this.recorder = recorder;
+    }
+
+    /** Sends a request to one manager without retrying. */
+    RequestOutcome sendOnce(FabricNode host, ApiRequest request) {
+        return classify(cluster.fabric
+                .restClient()
+                .send(host, request.method(), request.path(), request.requestId(), request.body()));
+    }
+
+    private RequestOutcome classify(Response response) {
+        if (response.end() == Completion.NOT_CONNECTED) {
+            return new DefiniteFailure();
+        }
+        if (response.end() == Completion.NO_ANSWER) {
+            return new IndeterminateOutcome();
+        }
+        JsonNode body = RestClient.parseJson(response.body().isEmpty() ? "{}" : response.body());
+        String type = body.path("type").asString("");
+        String problemType = type.substring(type.lastIndexOf(':') + 1);
+        if (response.status() == 503 && problemType.equals("unavailable")) {
+            return new DefiniteFailure();
+        }
+        if (response.status() >= 500) {
+            if (response.status() != 503) {
+                recorder.internalErrors.increment();
+                System.out.println("internal error: " + response.status() + " " + response.body());
+            }
+            return new IndeterminateOutcome();
+        }
+        return new ApiResponse(response.status(), body, problemType);
+    }
+
+    /** Retries a request until it gets a response or the timeout expires. */
+    RequestOutcome sendWithRetry(FabricNode preferredHost, ApiRequest request, Random random, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        boolean indeterminate = false;
+        FabricNode host = preferredHost;
+        while (true) {
+            RequestOutcome outcome = sendOnce(host, request);
+            if (outcome instanceof ApiResponse) {
+                return outcome;
+            }
+            indeterminate |= outcome instanceof IndeterminateOutcome;
+            if (System.nanoTime() > deadline || Thread.currentThread().isInterrupted()) {
+                return indeterminate ? new IndeterminateOutcome() : new DefiniteFailure();
+            }
+            LockSupport.parkNanos(RETRY_DELAY_NANOS);
+            List<FabricNode> members = cluster.members();
+            host = members.get(random.nextInt(members.size()));
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
+import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
+
+/** A write in the chaos workload, which builds its request and records its outcome in the histories. */
+interface WriteOperation {
+    ApiRequest request();
+
+    /** Returns the request ID as it appears in the audit log. */
+    String auditRequestId();
+
+    /**
+     * Returns the part of a response that must be identical on every retry, or an empty string if the response reflects
+     * the current state.
+     */
+    String idempotentResult(ApiResponse response);
+
+    void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response);
+
+    /** Records that the request will not be retried, so it may take effect later or never. */
+    void recordIndeterminate(HistoryRecorder recorder, long invoked);
+}

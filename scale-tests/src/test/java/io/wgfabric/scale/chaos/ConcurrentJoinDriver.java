@@ -1,0 +1,154 @@
+package io.wgfabric.scale.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.ControlException;
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Bytes;
+import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.NodeKeys;
+import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.RequestId;
+import io.wgfabric.api.Role;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+
+/** Joins many nodes concurrently with the same token and injects a fault partway through. */
+final class ConcurrentJoinDriver {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /**
+     * The result of one node's join.
+     *
+     * @param auditRequestId the request ID under which the audit log records the join
+     * @param outcome the node ID, or the reason for the rejection
+     * @param indeterminateAttempts the number of attempts that had an unknown outcome and were retried
+     */
+    record JoinResult(String auditRequestId, String outcome, int indeterminateAttempts) {
+        boolean isAdmitted() {
+            return outcome.startsWith("n-");
+        }
+    }
+
+    private final List<ControlClient> managers;
+    private final int triggerStep;
+    private final Runnable fault;
+    private final AtomicInteger steps = new AtomicInteger();
+
+    /**
+     * @param managers one client per manager; nodes are spread over them round-robin and retry with the next
+     * @param triggerStep the sum of started and finished joins at which the fault is injected
+     */
+    ConcurrentJoinDriver(List<ControlClient> managers, int triggerStep, Runnable fault) {
+        this.managers = managers;
+        this.triggerStep = triggerStep;
+        this.fault = fault;
+    }
+
+    /** Runs the joins until every node has been admitted or rejected. */
+    List<JoinResult> run(String token, int nodeCount) throws Exception {
+        List<JoinRequest> requests = new ArrayList<>();
+        List<String> auditRequestIds = new ArrayList<>();
+        for (int i = 0; i < nodeCount; i++) {
+            KeyPair keyPair = KeyPairs.generateP256();
+            JoinRequest request = newJoinRequest(token, keyPair);
+            requests.add(request);
+            auditRequestIds.add(auditRequestId(request, keyPair));
+        }
+        ExecutorService executor = Executors.newFixedThreadPool(nodeCount);
+        try {
+            CountDownLatch start = new CountDownLatch(1);
+            List<Future<JoinResult>> futures = new ArrayList<>();
+            for (int i = 0; i < nodeCount; i++) {
+                int nodeIndex = i;
+                futures.add(executor.submit(() -> {
+                    start.await();
+                    advanceStep();
+                    JoinResult result = join(requests.get(nodeIndex), auditRequestIds.get(nodeIndex), nodeIndex);
+                    advanceStep();
+                    return result;
+                }));
+            }
+            start.countDown();
+            List<JoinResult> results = new ArrayList<>();
+            for (Future<JoinResult> future : futures) {
+                results.add(future.get(2 * TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+            }
+            return results;
+        } finally {
+            executor.shutdownNow();
+        }
+    }
+
+    private void advanceStep() {
+        if (steps.incrementAndGet() == triggerStep) {
+            fault.run();
+        }
+    }
+
+    /** Retries the same request on each manager in turn until one accepts or rejects it. */
+    private JoinResult join(JoinRequest request, String auditRequestId, int nodeIndex) {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        int indeterminateAttempts = 0;
+        for (int attempt = 0; ; attempt++) {
+            try {
+                JoinResponse response = managers.get((nodeIndex + attempt) % managers.size())
+                        .call("POST", "/v1/join", request, JoinResponse.class);
+                return new JoinResult(auditRequestId, response.node().id().text(), indeterminateAttempts);
+            } catch (ControlException e) {
+                if (e.isRejection()) {
+                    return new JoinResult(auditRequestId, e.slug(), indeterminateAttempts);
+                }
+                assertTrue(System.nanoTime() < deadline, "nobody decides: " + e.getMessage());
+                indeterminateAttempts += e.hadNoEffect() ? 0 : 1;
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
+            }
+        }
+    }
+
+    static JoinRequest newJoinRequest(String token, KeyPair keyPair) {
+        return new JoinRequest(
+                new RequestId(UUID.randomUUID().toString()),
+                token,
+                Role.PEER,
+                null,
+                new NodeKeys(newKey(), newKey()),
+                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                null,
+                Certificates.createCsr(keyPair));
+    }
+
+    private static PublicKey newKey() {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        RANDOM.nextBytes(bytes);
+        return PublicKey.of(bytes);
+    }
+
+    /** Returns the request ID as it appears in the audit log, where managers bind it to the caller's public key. */
+    private static String auditRequestId(JoinRequest request, KeyPair keyPair) {
+        Bytes digest = Bytes.sha256(
+                request.request().text().getBytes(StandardCharsets.UTF_8),
+                new byte[1],
+                keyPair.getPublic().getEncoded());
+        return "join:" + digest.hex();
+    }
+}
