@@ -1,4 +1,4 @@
-/** The scenarios that must pass, in containers. */
+/** Acceptance and scale tests that run nodes in containers. */
 @NullMarked
 package io.wgfabric.scale.containers;
 

@@ -18,27 +18,29 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * The four scenarios of the problem statement that must pass, told of one fabric one after another.
+ * Runs the four acceptance scenarios of the problem statement in order on one cluster of containers.
  *
  * <ul>
- *   <li>{@code -Dfabric.managers=3}: how many there are at the end of the first scenario; 3 if not given
- *   <li>{@code -Dfabric.peers=100}: how many there are at the end of the third; 10 if not given
- *   <li>{@code -Dfabric.privilege=auto|privileged|net-admin}: the rights of the containers; net-admin if not given
- *   <li>{@code -Dfabric.engine=required}: without a container engine they fail instead of being skipped
+ *   <li>{@code -Dfabric.managers=3}: number of managers after the first scenario; default 3
+ *   <li>{@code -Dfabric.peers=100}: number of peers after the third scenario; default 10
+ *   <li>{@code -Dfabric.privilege=auto|privileged|net-admin}: container privileges; default net-admin
+ *   <li>{@code -Dfabric.engine=required}: fail instead of skipping if no container engine is available
  * </ul>
  */
 @Tag("containers")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-final class MustPassTest {
+final class AcceptanceTest {
     static final int MANAGERS = Integer.getInteger("fabric.managers", 3);
     static final int PEERS = Integer.getInteger("fabric.peers", 10);
 
-    private final FabricCluster fabric = plan(PEERS).startEmpty();
-    private final LabScenarios story = new LabScenarios(fabric);
+    private final FabricCluster cluster = clusterBuilder(PEERS).startEmpty();
+    private final LabScenarios scenarios = new LabScenarios(cluster);
 
-    /** Returns the settings of all suites in containers; skips the suite where there can be none. */
-    static FabricCluster.Builder plan(int peers) {
+    /**
+     * Returns the cluster configuration that all container tests share. Skips the test if containers are unavailable.
+     */
+    static FabricCluster.Builder clusterBuilder(int peers) {
         FabricCluster.assumeDockerAvailable();
         return FabricCluster.of(MANAGERS, peers)
                 .withPrivilege(ContainerPrivilege.parse(System.getProperty("fabric.privilege", "net-admin")))
@@ -46,41 +48,41 @@ final class MustPassTest {
     }
 
     @AfterEach
-    void allChecksHavePassed() {
-        assertEquals(List.of(), story.failures());
+    void assertAllChecksPassed() {
+        assertEquals(List.of(), scenarios.failures());
     }
 
     @AfterAll
-    void remove() {
-        fabric.close();
-        assertEquals(List.of(), fabric.leakedResources());
+    void tearDown() {
+        cluster.close();
+        assertEquals(List.of(), cluster.leakedResources());
         assertTrue(
-                TestFiles.read(fabric.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
+                TestFiles.read(cluster.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
                 "a refused peer's log stays");
     }
 
     @Order(1)
     @Test
-    void tokenedJoins() {
-        story.bootstrapAndJoin(MANAGERS, 2);
+    void nodesJoinWithTokens() {
+        scenarios.bootstrapAndJoin(MANAGERS, 2);
     }
 
     @Order(2)
     @Test
-    void failover() {
-        story.failover();
+    void survivesLeaderFailure() {
+        scenarios.failover();
     }
 
     @Order(3)
     @Test
-    void scaleOut() {
-        story.scaleOut(PEERS);
+    void scalesOutToAllPeers() {
+        scenarios.scaleOut(PEERS);
     }
 
     @Order(4)
     @Test
-    void rotationAndRevoke() {
-        fabric.addPeer();
-        story.rotateKeysAndRevokeToken();
+    void rotatesKeysAndRevokesToken() {
+        cluster.addPeer();
+        scenarios.rotateKeysAndRevokeToken();
     }
 }

@@ -13,41 +13,43 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Commands in a node's container share a shell, but none notices another. */
+/** Verifies that commands that share the persistent shell of a container do not interfere with each other. */
 @Tag("containers")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class OpenShellTest {
+final class PersistentShellTest {
 
-    private final FabricCluster fabric = MustPassTest.plan(0).startEmpty();
-    private final FabricNode node = fabric.addManager();
+    private final FabricCluster cluster = AcceptanceTest.clusterBuilder(0).startEmpty();
+    private final FabricNode node = cluster.addManager();
 
     @AfterAll
-    void remove() {
-        fabric.close();
+    void tearDown() {
+        cluster.close();
     }
 
     @Test
-    void wordsArriveAsTheyAre() {
-        String odd = "it's $HOME `id` \"ü€\" \\ ;\n second line";
-        assertEquals(new Shell.Result(0, odd, ""), node.run("sh", "-c", "printf %s \"$0\"", odd));
+    void passesArgumentsVerbatim() {
+        String specialCharacters = "it's $HOME `id` \"ü€\" \\ ;\n second line";
+        assertEquals(
+                new Shell.Result(0, specialCharacters, ""),
+                node.run("sh", "-c", "printf %s \"$0\"", specialCharacters));
     }
 
     @Test
-    void eachHasItsOwnStatusAndStreams() {
+    void isolatesExitStatusAndStreams() {
         assertEquals(new Shell.Result(3, "out", "err\n"), node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
         assertEquals(new Shell.Result(0, "", ""), node.run("cat"), "nothing is on its standard input");
         assertEquals(127, node.run("no-such-program").status());
     }
 
     @Test
-    void aLongAnswerIsWhole() {
+    void returnsLongOutputInFull() {
         String zeros = node.run("sh", "-c", "n=0; while [ $n -lt 300 ]; do printf %01000d 0; n=$((n + 1)); done")
                 .out();
         assertEquals("0".repeat(300_000), zeros);
     }
 
     @Test
-    void oneDoesNotWaitForAnother() {
+    void runsCommandsConcurrently() {
         CompletableFuture<Shell.Result> first = CompletableFuture.supplyAsync(
                 () -> node.run("sh", "-c", "echo >/tmp/one; until [ -e /tmp/other ]; do sleep 0.05; done; echo one"));
         Shell.Result second =
@@ -57,7 +59,7 @@ final class OpenShellTest {
     }
 
     @Test
-    void aNodeThatHangsOrIsDeadAnswersNothing() {
+    void failsWhileNodeIsPausedOrKilled() {
         node.pause();
         assertThrows(LabException.class, () -> node.run("sh", "-c", ":"));
         node.unpause();

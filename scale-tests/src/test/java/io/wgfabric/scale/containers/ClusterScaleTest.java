@@ -1,0 +1,244 @@
+package io.wgfabric.scale.containers;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.ReachMatrix;
+import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinTimings;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.MeshReachability;
+import io.wgfabric.simulation.lab.LabScenarios;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.PingStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Measures join latency, failover time and resource usage of a large cluster in containers. The results are written to
+ * {@code target/scale}; start with {@code report.html}.
+ *
+ * <ul>
+ *   <li>{@code -Dfabric.managers=3}, {@code -Dfabric.peers=100}: cluster size; default 3 managers and 10 peers
+ *   <li>{@code -Dfabric.late=10}: number of additional peers that join while the leader is down
+ *   <li>{@code -Dfabric.rest=60}: length of the idle measurement in seconds
+ *   <li>{@code -Dfabric.privilege}, {@code -Dfabric.engine}: see {@link AcceptanceTest}
+ * </ul>
+ */
+@Tag("scale")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ClusterScaleTest {
+    private static final int MANAGERS = AcceptanceTest.MANAGERS;
+    private static final int PEERS = AcceptanceTest.PEERS;
+    private static final int LATE_PEERS = Integer.getInteger("fabric.late", 10);
+    private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
+    private static final Path OUTPUT_DIRECTORY = Path.of("target", "scale");
+
+    /** The number of times that one-off events are repeated, so that the report has several samples of each. */
+    private static final int REPEATS = 3;
+
+    private final RunReport report = new RunReport(MANAGERS + " managers and " + PEERS + " peers: the leader killed, "
+            + LATE_PEERS + " more peers, keys rotated, a token revoked");
+
+    private final Instant startTime = Instant.now().minus(report.elapsed());
+
+    private final FabricCluster cluster = AcceptanceTest.clusterBuilder(0).start();
+
+    @BeforeAll
+    void recordBootstrap() {
+        report.machine();
+        report.fact("times", "managers up", seconds(report.elapsed()), "s");
+    }
+
+    @AfterAll
+    void tearDown() throws IOException {
+        cluster.close();
+        System.out.println(
+                "report: " + report.write(OUTPUT_DIRECTORY) + ", logs of all nodes: " + cluster.logDirectory());
+    }
+
+    @Test
+    @Order(1)
+    void allNodesJoinAndFormFullMesh() {
+        Duration start = report.elapsed();
+        List<FabricNode> peers = cluster.addPeers(PEERS);
+        Duration joinedAt = report.elapsed();
+        MeshReachability mesh = assertFullMesh("once all have joined", MANAGERS + PEERS);
+        Duration meshedAt = report.elapsed();
+        peers.forEach(peer -> recordJoin("join", peer));
+        report.headline("peers", PEERS, "");
+        report.headline("first manager's start to all joined", seconds(joinedAt), "s");
+        report.headline("joins a second", PEERS / seconds(joinedAt.minus(start)), "/s");
+        report.headline("first manager's start to the full mesh", seconds(meshedAt), "s");
+        report.fact("times", "peers joined", seconds(joinedAt.minus(start)), "s");
+        report.fact("times", "all pairs asked after that", seconds(mesh.elapsed()), "s");
+    }
+
+    /** Adds a peer's join timings, measured by its own clock, to the labeled series and to the timeline. */
+    private void recordJoin(String label, FabricNode peer) {
+        JoinTimings times = peer.joinTimings();
+        Duration start = Duration.between(startTime, peer.startTime());
+        recordStep(label + ": process start → certificate", NodeEvent.Kind.JOINED, peer, start, times.admitted());
+        recordStep(
+                label + ": process start → first handshake",
+                NodeEvent.Kind.FIRST_HANDSHAKE,
+                peer,
+                start,
+                times.handshake());
+        recordStep(label + ": process start → first ping", NodeEvent.Kind.FIRST_PING, peer, start, times.firstPing());
+        report.event(start, NodeEvent.Kind.STARTED, peer.name());
+    }
+
+    private void recordStep(String series, NodeEvent.Kind kind, FabricNode peer, Duration start, Duration elapsed) {
+        report.series(series).record(elapsed);
+        report.event(start.plus(elapsed), kind, peer.name());
+    }
+
+    private MeshReachability assertFullMesh(String phase, int expectedNodes) {
+        MeshReachability mesh = cluster.awaitMesh();
+        List<String> names = List.copyOf(mesh.nodes().keySet());
+        ReachMatrix.Builder matrix = ReachMatrix.of(names);
+        for (String from : names) {
+            for (String to : names) {
+                if (!from.equals(to) && !mesh.reaches(from, to)) {
+                    matrix.failed(from, to);
+                }
+            }
+        }
+        report.reach(phase, matrix.build());
+        assertTrue(mesh.requireComplete().hasUniqueAddresses(), mesh.nodes()::toString);
+        assertEquals(expectedNodes, names.size());
+        return mesh;
+    }
+
+    @Test
+    @Order(2)
+    void idleClusterDoesNotSaturateCpus() {
+        IdleResourceUsage usage = IdleResourceUsage.measure(cluster, IDLE_DURATION);
+        usage.addTo(report);
+        double cpuPercent = usage.totalCpuPercent();
+        report.headline("all nodes at rest, of one processor", cpuPercent, "%");
+        assertTrue(
+                cpuPercent < 100.0 * Runtime.getRuntime().availableProcessors(),
+                "they rest, and use " + cpuPercent + "% of the time");
+    }
+
+    @Test
+    @Order(3)
+    void peersJoinWhileLeaderIsDown() {
+        FabricNode source = cluster.peers().get(0);
+        FabricNode target = cluster.peers().get(1);
+        try (PingStream pings = LabScenarios.startTraffic(source, target)) {
+            pings.awaitReplies(1);
+            Duration start = report.elapsed();
+            cluster.createToken(Role.PEER, 1);
+            report.fact("times", "a token is created", seconds(report.elapsed().minus(start)), "s");
+            FabricNode leader = killLeader();
+            Duration killedAt = report.elapsed();
+            List<FabricNode> latePeers = cluster.addPeers(LATE_PEERS);
+            Duration joinedAt = report.elapsed();
+            assertFullMesh("while " + leader.name() + " is dead", MANAGERS - 1 + PEERS + LATE_PEERS);
+            report.fact("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
+            latePeers.forEach(peer -> recordJoin("join after a kill", peer));
+            assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the kill of the leader");
+            restart(leader);
+        }
+        Duration recoveryTime = assertFullMesh("after its return", MANAGERS + PEERS + LATE_PEERS)
+                .elapsed();
+        report.fact("times", "all pairs after its return", seconds(recoveryTime), "s");
+        System.out.println("all managers: " + cluster.awaitConsistentState());
+        for (int round = 1; round < REPEATS; round++) {
+            restart(killLeader());
+            System.out.println("all managers: " + cluster.awaitConsistentState());
+        }
+    }
+
+    /** Kills the leader and returns it once another manager has issued a token. */
+    private FabricNode killLeader() {
+        FabricNode leader = cluster.leader();
+        leader.kill();
+        report.event(NodeEvent.Kind.KILLED, leader.name());
+        long killedAt = System.nanoTime();
+        cluster.createToken(Role.PEER, 1);
+        report.series("leader killed → a token is created").recordSince(killedAt);
+        return leader;
+    }
+
+    private void restart(FabricNode manager) {
+        long start = System.nanoTime();
+        report.event(NodeEvent.Kind.RESTARTED, manager.name());
+        manager.restart();
+        report.series("killed manager's start → it serves").recordSince(start);
+    }
+
+    @Test
+    @Order(4)
+    void newPeerPropagatesToAllNodes() {
+        for (int round = 0; round < REPEATS; round++) {
+            List<FabricNode> others = cluster.runningNodes();
+            FabricNode peer = cluster.addPeer(cluster.createToken(Role.PEER, 1), others);
+            JoinTimings times = peer.joinTimings();
+            assertEquals(others.size(), times.firstReplies().size());
+            recordJoin("single join", peer);
+            report.series("single join: process start → every other node answers")
+                    .record(Collections.max(times.firstReplies().values()));
+            times.firstReplies()
+                    .values()
+                    .forEach(replyTime -> report.series("fan-out: certificate → a node answers")
+                            .record(replyTime.minus(times.admitted())));
+        }
+    }
+
+    @Test
+    @Order(5)
+    void keyRotationLosesNoPackets() {
+        FabricNode target = cluster.peers().get(REPEATS);
+        for (FabricNode rotated : cluster.peers().subList(0, REPEATS)) {
+            try (PingStream pings = LabScenarios.startTraffic(rotated, target)) {
+                pings.awaitReplies(1);
+                long start = System.nanoTime();
+                report.event(NodeEvent.Kind.ROTATED, rotated.name());
+                cluster.rotateKeys(rotated);
+                report.series("rotation: asked → all have both new keys").recordSince(start);
+                assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the rotation");
+            }
+        }
+    }
+
+    @Test
+    @Order(6)
+    void rejectsJoinWithRevokedToken() {
+        JoinToken token = cluster.createToken(Role.PEER, 5);
+        List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
+        JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
+        report.event(NodeEvent.Kind.REVOKED, "a token");
+        assertEquals("revoked", revoked.path("state").asString(""));
+        LabException rejection = assertThrows(LabException.class, () -> cluster.addPeer(token));
+        assertTrue(rejection.message().contains("was revoked"), rejection.message());
+        assertEquals(nodeIds, cluster.runCliJson("node", "list").findValuesAsString("id"));
+        assertFullMesh("at the end", cluster.runningNodes().size());
+    }
+
+    private static double seconds(Duration duration) {
+        return duration.toMillis() / 1e3;
+    }
+}

@@ -1,0 +1,103 @@
+package io.wgfabric.scale.containers;
+
+import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ProcessUsage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.DoubleStream;
+
+/** Measures the CPU and memory usage of the nodes of an idle cluster. */
+final class IdleResourceUsage {
+    private static final double KIB_PER_MIB = 1_024;
+
+    /** The name and unit of the metric for {@link ProcessUsage#anonymousKib}. */
+    private static final String ANONYMOUS_MEMORY = "of that no file's, MiB";
+
+    private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
+
+    /** The resource usage of a node's processes at one instant. */
+    private record ProcessSnapshot(long nanos, List<ProcessUsage> processes) {
+        private Duration cpu(String program) {
+            return processes.stream()
+                    .filter(process -> process.name().equals(program))
+                    .map(ProcessUsage::cpu)
+                    .reduce(Duration.ZERO, Duration::plus);
+        }
+    }
+
+    /** One sample per process, keyed by role and program, then by metric. */
+    private final Map<String, Map<String, List<Double>>> values = new TreeMap<>();
+
+    private double totalCpuPercent;
+
+    private IdleResourceUsage() {}
+
+    /** Samples all nodes at the start and at the end of the given duration. */
+    static IdleResourceUsage measure(FabricCluster cluster, Duration duration) {
+        IdleResourceUsage usage = new IdleResourceUsage();
+        Map<FabricNode, ProcessSnapshot> before = snapshot(cluster);
+        Await.sleep(duration);
+        Map<FabricNode, ProcessSnapshot> after = snapshot(cluster);
+        before.forEach((node, first) -> usage.add(node, first, after.getOrDefault(node, first)));
+        return usage;
+    }
+
+    private static Map<FabricNode, ProcessSnapshot> snapshot(FabricCluster cluster) {
+        return cluster.mapNodes(node -> new ProcessSnapshot(System.nanoTime(), node.processUsage()));
+    }
+
+    private void add(FabricNode node, ProcessSnapshot first, ProcessSnapshot last) {
+        String role = node.isManager() ? "a manager" : "a peer";
+        for (ProcessUsage process : last.processes()) {
+            if (!PROGRAMS.contains(process.name())) {
+                continue;
+            }
+            double cpuNanos =
+                    last.cpu(process.name()).minus(first.cpu(process.name())).toNanos();
+            double cpuPercent = 100 * cpuNanos / (last.nanos() - first.nanos());
+            String group = role + " at rest: " + process.name();
+            add(group, "resident, MiB", process.residentKib() / KIB_PER_MIB);
+            add(group, ANONYMOUS_MEMORY, process.anonymousKib() / KIB_PER_MIB);
+            add(group, "processor, %", cpuPercent);
+            totalCpuPercent += cpuPercent;
+        }
+    }
+
+    private void add(String group, String name, double value) {
+        values.computeIfAbsent(group, unused -> new LinkedHashMap<>())
+                .computeIfAbsent(name, unused -> new ArrayList<>())
+                .add(value);
+    }
+
+    /** Returns the combined CPU usage of all nodes as a percentage of one CPU. */
+    double totalCpuPercent() {
+        return totalCpuPercent;
+    }
+
+    void addTo(RunReport report) {
+        values.forEach((group, metrics) -> metrics.forEach((name, samples) -> {
+            String[] nameAndUnit = name.split(", ", -1);
+            double[] sorted = DoubleStream.of(
+                            samples.stream().mapToDouble(Double::doubleValue).toArray())
+                    .sorted()
+                    .toArray();
+            report.fact(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
+            report.fact(group, nameAndUnit[0] + ", most", sorted[sorted.length - 1], nameAndUnit[1]);
+        }));
+        values.forEach((group, metrics) -> report.fact(
+                "all nodes at rest",
+                "own memory, each " + group.replaceAll("^an? | at rest:", ""),
+                metrics.getOrDefault(ANONYMOUS_MEMORY, List.of()).stream()
+                        .mapToDouble(Double::doubleValue)
+                        .sum(),
+                "MiB"));
+        report.fact("all nodes at rest", "of one processor, all programs", totalCpuPercent, "%");
+    }
+}
