@@ -1,4 +1,4 @@
-/** The data plane of real nodes under traffic: every packet between them is counted while something is done to them. */
+/** Data plane test tools that count every packet between real nodes while a test disrupts them. */
 @NullMarked
 package io.wgfabric.scale.dataplane;
 

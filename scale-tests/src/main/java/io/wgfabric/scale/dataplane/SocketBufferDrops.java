@@ -8,11 +8,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Datagrams that a node's system dropped because a program did not read its socket in time: those of WireGuard itself
- * and of the talkers. A machine with too little time loses packets there, whatever WireGuard is told to do.
+ * The number of datagrams that each node's kernel dropped because a socket receive buffer was full. This covers the
+ * sockets of WireGuard and of the UDP probes. A CPU-starved machine loses packets this way regardless of the WireGuard
+ * configuration.
  */
-record Overflows(Map<String, Long> byNode) {
-    static Overflows of(List<FabricNode> nodes) {
+record SocketBufferDrops(Map<String, Long> byNode) {
+    static SocketBufferDrops of(List<FabricNode> nodes) {
         Map<String, Long> counts = new TreeMap<>();
         for (FabricNode node : nodes) {
             counts.put(
@@ -20,33 +21,33 @@ record Overflows(Map<String, Long> byNode) {
                     receiveErrors(
                             node.host().runChecked("cat", "/proc/net/snmp").out()));
         }
-        return new Overflows(counts);
+        return new SocketBufferDrops(counts);
     }
 
-    /** Returns the column RcvbufErrors of the lines that begin with "Udp:", the first of which has the names. */
+    /** Returns the RcvbufErrors column of the "Udp:" lines, the first of which is the header. */
     static long receiveErrors(String snmp) {
-        List<List<String>> udp = snmp.lines()
+        List<List<String>> udpRows = snmp.lines()
                 .filter(line -> line.startsWith("Udp: "))
                 .map(line -> Arrays.asList(line.split(" ", -1)))
                 .toList();
-        return Long.parseLong(udp.get(1).get(udp.get(0).indexOf("RcvbufErrors")));
+        return Long.parseLong(udpRows.get(1).get(udpRows.get(0).indexOf("RcvbufErrors")));
     }
 
-    long at(FabricNode node) {
+    long count(FabricNode node) {
         return byNode.getOrDefault(node.name(), 0L);
     }
 
-    Overflows since(Overflows earlier) {
+    SocketBufferDrops since(SocketBufferDrops earlier) {
         Map<String, Long> counts = new TreeMap<>(byNode);
         earlier.byNode.forEach((node, count) -> counts.merge(node, -count, Long::sum));
-        return new Overflows(counts);
+        return new SocketBufferDrops(counts);
     }
 
     @Override
     public String toString() {
         String nodes = byNode.entrySet().stream()
-                .filter(each -> each.getValue() > 0)
-                .map(each -> each.getKey() + " " + each.getValue())
+                .filter(entry -> entry.getValue() > 0)
+                .map(entry -> entry.getKey() + " " + entry.getValue())
                 .collect(Collectors.joining(", "));
         return "full socket buffers: " + (nodes.isEmpty() ? "none" : nodes);
     }

@@ -14,35 +14,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The driver's side of two {@link Stream}s. Used by one thread. */
-final class Stalls implements AutoCloseable {
+/** Measures TCP stalls between two nodes by running a {@link TcpStallProbeMain} on each. Not thread-safe. */
+final class TcpStallMonitor implements AutoCloseable {
     private final Process receiver;
     private final Process sender;
     private final BufferedReader out;
     private final BufferedWriter in;
 
-    private Stalls(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
-        List<String> program = JvmCommands.forMainClass(Stream.class);
-        receiver = to.host().spawnPiped(program);
+    private TcpStallMonitor(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
+        List<String> baseCommand = JvmCommands.forMainClass(TcpStallProbeMain.class);
+        receiver = to.host().spawnPiped(baseCommand);
         out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
         in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
         if (!"ready".equals(out.readLine())) {
             throw new IOException("the receiver does not begin");
         }
-        List<String> command = new ArrayList<>(program);
+        List<String> command = new ArrayList<>(baseCommand);
         command.add(to.v4().toString());
         sender = from.host().spawn(Map.of(), fabric.logDirectory().resolve(from + "-stream.log"), command);
     }
 
-    static Stalls between(FabricCluster fabric, FabricNode from, FabricNode to) {
+    static TcpStallMonitor between(FabricCluster fabric, FabricNode from, FabricNode to) {
         try {
-            return new Stalls(fabric, from, to);
+            return new TcpStallMonitor(fabric, from, to);
         } catch (IOException e) {
             throw new LabException("no TCP connection: " + e.getMessage(), e);
         }
     }
 
-    private double take() throws IOException {
+    private double queryMaxStall() throws IOException {
         in.write("\n");
         in.flush();
         String line = out.readLine();
@@ -52,15 +52,15 @@ final class Stalls implements AutoCloseable {
         return Double.parseDouble(line);
     }
 
-    /** Forgets the stalls until now. */
-    void forget() {
-        var unused = longestMillis();
+    /** Discards the stalls observed so far. */
+    void reset() {
+        var unused = maxStallMillis();
     }
 
-    /** Returns the longest stall since the last time that this was asked, in milliseconds. */
-    double longestMillis() {
+    /** Returns the longest stall since the previous call. */
+    double maxStallMillis() {
         try {
-            return take();
+            return queryMaxStall();
         } catch (IOException e) {
             throw new LabException("the TCP connection is lost: " + e.getMessage(), e);
         }

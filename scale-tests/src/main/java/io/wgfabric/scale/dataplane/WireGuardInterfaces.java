@@ -21,17 +21,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads the keys that the WireGuard interfaces of a node have. Userspace WireGuard is asked over its socket, in under a
- * millisecond, so that twenty nodes can be asked again and again on a small machine; the kernel's with {@code wg}.
+ * Reads the keys configured on a node's WireGuard interfaces. Kernel interfaces are queried with {@code wg}. Userspace
+ * interfaces are queried over their socket, which takes under a millisecond, so a small machine can poll twenty nodes
+ * continuously.
  */
-final class Interfaces {
+final class WireGuardInterfaces {
     private static final List<String> NAMES = List.of("wgf0", "wgf1");
-    private static final byte[] GET = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
-    private static final String PUBLIC_KEY = "public_key=";
+    private static final byte[] GET_REQUEST = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
+    private static final String PUBLIC_KEY_PREFIX = "public_key=";
 
-    private Interfaces() {}
+    private WireGuardInterfaces() {}
 
-    /** The public keys of all peers, on both planes. */
+    /** Returns the public keys of all peers in both interface slots. */
     static Set<String> peerKeys(FabricNode node) {
         Set<String> keys = new HashSet<>();
         boolean userspace = false;
@@ -39,18 +40,18 @@ final class Interfaces {
             Path socket = node.host().socketDirectory().resolve(name + ".sock");
             if (Files.exists(socket)) {
                 userspace = true;
-                keys.addAll(ask(socket));
+                keys.addAll(peerKeysFromSocket(socket));
             }
         }
-        return userspace ? keys : asWgShows(node);
+        return userspace ? keys : peerKeysFromWg(node);
     }
 
-    /** Whether the node has any WireGuard interface. */
-    static boolean any(FabricNode node) {
-        return node.host().interfaces().stream().anyMatch(each -> NAMES.contains(each.name()));
+    /** Returns whether the node has any WireGuard interface. */
+    static boolean exist(FabricNode node) {
+        return node.host().interfaces().stream().anyMatch(candidate -> NAMES.contains(candidate.name()));
     }
 
-    /** The pre-shared keys of peers on the main plane, by the peer's public key; those without one are left out. */
+    /** Returns the PSKs on the main interface by peer public key, omitting peers without one. */
     static Map<String, String> presharedKeys(FabricNode node) {
         Map<String, String> keys = new HashMap<>();
         node.host()
@@ -66,7 +67,7 @@ final class Interfaces {
         return keys;
     }
 
-    private static Set<String> asWgShows(FabricNode node) {
+    private static Set<String> peerKeysFromWg(FabricNode node) {
         return node.host()
                 .run("wg", "show", "all", "peers")
                 .out()
@@ -75,17 +76,20 @@ final class Interfaces {
                 .collect(Collectors.toSet());
     }
 
-    /** Asks an interface for its keys. The spare plane may go away meanwhile; then it has no keys any more. */
-    private static Set<String> ask(Path socket) {
-        StringBuilder text = new StringBuilder();
+    /**
+     * Reads an interface's peer keys from its socket. Returns no keys if the spare interface disappears in the
+     * meantime.
+     */
+    private static Set<String> peerKeysFromSocket(Path socket) {
+        StringBuilder response = new StringBuilder();
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
-            channel.write(ByteBuffer.wrap(GET));
-            ByteBuffer in = ByteBuffer.allocate(1 << 16);
-            while (text.indexOf("\n\n") < 0 && channel.read(in) >= 0) {
-                in.flip();
-                text.append(StandardCharsets.US_ASCII.decode(in));
-                in.clear();
+            channel.write(ByteBuffer.wrap(GET_REQUEST));
+            ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
+            while (response.indexOf("\n\n") < 0 && channel.read(buffer) >= 0) {
+                buffer.flip();
+                response.append(StandardCharsets.US_ASCII.decode(buffer));
+                buffer.clear();
             }
         } catch (IOException e) {
             if (socket.endsWith(NAMES.get(1) + ".sock")) {
@@ -93,21 +97,21 @@ final class Interfaces {
             }
             throw new LabException("no answer from " + socket + ": " + e.getMessage(), e);
         }
-        if (!text.toString().contains("errno=0")) {
+        if (!response.toString().contains("errno=0")) {
             throw new LabException(socket + " answers with an error");
         }
-        return text.toString()
+        return response.toString()
                 .lines()
-                .filter(line -> line.startsWith(PUBLIC_KEY))
+                .filter(line -> line.startsWith(PUBLIC_KEY_PREFIX))
                 .map(line -> Base64.getEncoder()
-                        .encodeToString(HexFormat.of().parseHex(line.substring(PUBLIC_KEY.length()))))
+                        .encodeToString(HexFormat.of().parseHex(line.substring(PUBLIC_KEY_PREFIX.length()))))
                 .collect(Collectors.toSet());
     }
 
-    /** Kills a node's userspace WireGuard with kill -9, and with it the node's interfaces. */
+    /** Kills a node's userspace WireGuard with kill -9, which also removes its interfaces. */
     static void kill(FabricNode node) {
         node.host().processes().stream()
-                .filter(each -> each.info().command().orElse("").endsWith("wireguard-go"))
+                .filter(candidate -> candidate.info().command().orElse("").endsWith("wireguard-go"))
                 .forEach(ProcessHandle::destroyForcibly);
         node.run("ip", "link", "delete", FabricNode.INTERFACE);
         Await.until("the interfaces of " + node + " go", () -> node.publicKey().isEmpty());

@@ -12,26 +12,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One end of a TCP connection, as a process in a node's network namespace: what it sends is little and steady, so that
- * the receiver knows each stall to the millisecond, which iperf3 with its tenths of a second does not.
+ * Runs one end of a TCP stall probe in a node's network namespace. The sender writes small chunks at a steady rate, so
+ * the receiver can measure stalls to the millisecond; iperf3 resolves only tenths of a second.
  */
-final class Stream {
+final class TcpStallProbeMain {
     static final int PORT = 9_998;
 
     private static final int CHUNK_BYTES = 1_000;
-    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private long last = System.nanoTime();
-    private long longest;
+    private long lastArrivalNanos = System.nanoTime();
+    private long maxStallNanos;
 
-    private Stream() {}
+    private TcpStallProbeMain() {}
 
-    /** @param arguments the receiver's address; none for the receiver */
+    /**
+     * Runs the sender or the receiver.
+     *
+     * @param arguments the receiver's address to run the sender, or none to run the receiver
+     */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length > 0) {
             send(arguments[0]);
         } else {
-            new Stream().receive();
+            new TcpStallProbeMain().receive();
         }
     }
 
@@ -40,14 +44,14 @@ final class Stream {
             socket.setTcpNoDelay(true);
             OutputStream out = socket.getOutputStream();
             byte[] chunk = new byte[CHUNK_BYTES];
-            for (long due = System.nanoTime(); true; due += PERIOD_NANOS) {
-                LockSupport.parkNanos(due - System.nanoTime());
+            for (long nextSendNanos = System.nanoTime(); true; nextSendNanos += INTERVAL_NANOS) {
+                LockSupport.parkNanos(nextSendNanos - System.nanoTime());
                 out.write(chunk);
             }
         }
     }
 
-    /** Answers each line of its input with the longest stall since the one before, in milliseconds. */
+    /** Replies to each input line with the longest stall since the previous line, in milliseconds. */
     private void receive() throws IOException {
         try (ServerSocket server = new ServerSocket(PORT)) {
             System.out.println("ready");
@@ -57,29 +61,29 @@ final class Stream {
             reader.start();
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             while (in.readLine() != null) {
-                System.out.println(takeLongest() / 1e6);
+                System.out.println(getAndResetMaxStall() / 1e6);
             }
         }
         Runtime.getRuntime().halt(0);
     }
 
-    private synchronized long takeLongest() {
-        long found = Math.max(longest, System.nanoTime() - last);
-        longest = 0;
-        return found;
+    private synchronized long getAndResetMaxStall() {
+        long stallNanos = Math.max(maxStallNanos, System.nanoTime() - lastArrivalNanos);
+        maxStallNanos = 0;
+        return stallNanos;
     }
 
-    private synchronized void arrived() {
+    private synchronized void recordArrival() {
         long now = System.nanoTime();
-        longest = Math.max(longest, now - last);
-        last = now;
+        maxStallNanos = Math.max(maxStallNanos, now - lastArrivalNanos);
+        lastArrivalNanos = now;
     }
 
     private void read(Socket socket) {
         byte[] buffer = new byte[1 << 16];
         try (InputStream in = socket.getInputStream()) {
             while (in.read(buffer) >= 0) {
-                arrived();
+                recordArrival();
             }
         } catch (IOException e) {
             System.err.println("the connection broke: " + e.getMessage());

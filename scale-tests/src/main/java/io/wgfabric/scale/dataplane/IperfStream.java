@@ -1,0 +1,152 @@
+package io.wgfabric.scale.dataplane;
+
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An iperf3 TCP stream between two nodes, whose receiver reports the bytes transferred every 100 ms. An empty interval
+ * indicates a stall of at least 100 ms.
+ */
+final class IperfStream implements AutoCloseable {
+    static final Duration INTERVAL = Duration.ofMillis(100);
+
+    /**
+     * The target bit rate. It is low enough for two busy cores to encrypt, so no packets are dropped for lack of CPU.
+     */
+    private static final String RATE = "5M";
+
+    private static final Pattern INTERVAL_LINE =
+            Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
+
+    /**
+     * The longest duration that counts as a single interval. An interval can overrun if iperf3 waits for a CPU, but
+     * summary lines cover more.
+     */
+    private static final double MAX_INTERVAL_SECONDS = 0.45;
+
+    private final List<Process> processes = new ArrayList<>();
+    private final Path log;
+
+    private IperfStream(Path log) {
+        this.log = log;
+    }
+
+    /** Starts a stream and waits until data is flowing. */
+    static IperfStream between(FabricNode from, FabricNode to, Path directory) {
+        IperfStream stream =
+                new IperfStream(directory.resolve("iperf3-" + from + "-" + to + "-" + System.nanoTime() + ".log"));
+        NamespaceHost receiver = to.host();
+        stream.processes.add(receiver.spawn(
+                Map.of(),
+                stream.log,
+                List.of("iperf3", "-s", "-1", "-f", "k", "-i", formatSeconds(INTERVAL), "--forceflush")));
+        stream.awaitOutput("Server listening", 1);
+        stream.processes.add(from.host()
+                .spawn(
+                        Map.of(),
+                        directory.resolve("iperf3-client.log"),
+                        List.of("iperf3", "-c", to.v4().toString(), "-t", "86400", "-b", RATE, "-l", "2K")));
+        stream.awaitOutput("Bytes", 5);
+        return stream;
+    }
+
+    private static String formatSeconds(Duration duration) {
+        return String.format(Locale.ROOT, "%.1f", duration.toMillis() / 1000.0);
+    }
+
+    private void awaitOutput(String text, int occurrences) {
+        Await.until(
+                "a TCP stream flows; see " + log,
+                () -> lines().stream().filter(line -> line.contains(text)).count() >= occurrences);
+    }
+
+    private List<String> lines() {
+        try {
+            return Files.exists(log) ? Files.readAllLines(log) : List.of();
+        } catch (IOException e) {
+            throw new LabException("cannot read " + log + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the number of intervals reported so far. */
+    int intervalCount() {
+        return parseIntervalBytes(lines()).size();
+    }
+
+    /**
+     * The throughput over a range of reporting intervals.
+     *
+     * @param bytes the bytes received in each interval
+     */
+    record IntervalStats(List<Double> bytes) {
+        /** Returns the fewest bytes received in any interval. */
+        double minBytes() {
+            return bytes.stream().mapToDouble(Double::doubleValue).min().orElse(0);
+        }
+
+        double megabitsPerSecond() {
+            double sum = bytes.stream().mapToDouble(Double::doubleValue).sum();
+            return bytes.isEmpty() ? 0 : sum * 8 / 1e6 / (bytes.size() * INTERVAL.toMillis() / 1e3);
+        }
+
+        String describe() {
+            return String.format(
+                    Locale.ROOT,
+                    "%d intervals of 0.1 s, %.1f Mbit/s, least %.0f KB, %d without a byte",
+                    bytes.size(),
+                    megabitsPerSecond(),
+                    minBytes() / 1e3,
+                    bytes.stream().filter(count -> count == 0).count());
+        }
+    }
+
+    /** Returns the statistics from the given interval onward. */
+    IntervalStats since(int startInterval) {
+        return between(startInterval, Integer.MAX_VALUE);
+    }
+
+    IntervalStats between(int from, int to) {
+        List<Double> intervals = parseIntervalBytes(lines());
+        return new IntervalStats(intervals.subList(Math.min(from, intervals.size()), Math.min(to, intervals.size())));
+    }
+
+    /** Parses the bytes of each interval from iperf3 output, skipping the summary lines. */
+    static List<Double> parseIntervalBytes(List<String> report) {
+        List<Double> bytes = new ArrayList<>();
+        for (String line : report) {
+            Matcher matcher = INTERVAL_LINE.matcher(line);
+            if (matcher.matches()
+                    && Double.parseDouble(matcher.group(2)) - Double.parseDouble(matcher.group(1))
+                            < MAX_INTERVAL_SECONDS) {
+                bytes.add(Double.parseDouble(matcher.group(3)) * unitMultiplier(matcher.group(4)));
+            }
+        }
+        return bytes;
+    }
+
+    private static double unitMultiplier(String prefix) {
+        return switch (prefix) {
+            case "K" -> 1 << 10;
+            case "M" -> 1 << 20;
+            case "G" -> 1 << 30;
+            default -> 1;
+        };
+    }
+
+    @Override
+    public void close() {
+        processes.forEach(Process::destroyForcibly);
+    }
+}

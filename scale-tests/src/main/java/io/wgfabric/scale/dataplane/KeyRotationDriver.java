@@ -1,0 +1,90 @@
+package io.wgfabric.scale.dataplane;
+
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+
+/** Triggers WireGuard key rotations and measures their duration. */
+final class KeyRotationDriver {
+    private final FabricCluster fabric;
+
+    KeyRotationDriver(FabricCluster fabric) {
+        this.fabric = fabric;
+    }
+
+    /**
+     * Rotates a node's keys repeatedly with {@code fabric node rotate}. Returns the time until the managers reported
+     * each rotation as complete.
+     */
+    List<Duration> rotateWithCli(FabricNode node, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> {
+                    Map<FabricNode, Set<String>> oldKeys = currentKeys(List.of(node));
+                    fabric.runCliJson("node", "rotate", node.name());
+                    return awaitCompletion(oldKeys);
+                })
+                .toList();
+    }
+
+    Map<FabricNode, Set<String>> currentKeys(List<FabricNode> nodes) {
+        Map<FabricNode, Set<String>> keys = new HashMap<>();
+        nodes.forEach(node -> keys.put(node, FabricCluster.publicKeys(fetchNode(node))));
+        return keys;
+    }
+
+    /** Requests a key rotation without waiting for it. */
+    void startRotation(FabricNode node) {
+        fabric.restClient().sendWithRetry("POST", "/v1/nodes/" + node.name() + "/rotate", null);
+    }
+
+    /** Waits until all the nodes have finished rotating and have new keys in both interface slots. */
+    Duration awaitCompletion(Map<FabricNode, Set<String>> oldKeys) {
+        return Await.until(
+                "the rotation of " + oldKeys.keySet() + " ends",
+                () -> oldKeys.entrySet().stream().allMatch(entry -> {
+                    JsonNode nodeJson = fetchNode(entry.getKey());
+                    return isIdle(nodeJson) && hasNewKeys(nodeJson, entry.getValue());
+                }));
+    }
+
+    /** Waits until each node has had new keys in both interface slots, even if it is rotating again by then. */
+    Duration awaitNewKeys(List<FabricNode> nodes) {
+        Map<FabricNode, Set<String>> pending = currentKeys(nodes);
+        return Await.until("new keys of " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {
+            pending.entrySet().removeIf(entry -> hasNewKeys(fetchNode(entry.getKey()), entry.getValue()));
+            return pending.isEmpty();
+        });
+    }
+
+    /** Returns whether all of a node's keys have changed, or false if no manager responded. */
+    private static boolean hasNewKeys(JsonNode nodeJson, Set<String> oldKeys) {
+        return nodeJson.path("keys").isObject()
+                && FabricCluster.publicKeys(nodeJson).stream().noneMatch(oldKeys::contains);
+    }
+
+    boolean isIdle(FabricNode node) {
+        return isIdle(fetchNode(node));
+    }
+
+    /** Returns whether a node has no rotation in progress, or false if no manager responded. */
+    private static boolean isIdle(JsonNode nodeJson) {
+        return nodeJson.path("keys").isObject() && !nodeJson.hasNonNull("rotation");
+    }
+
+    /** Returns the managers' view of a node, or a missing JSON node if no manager responds. */
+    JsonNode fetchNode(FabricNode node) {
+        return fabric.restClient().get("/v1/nodes/" + node);
+    }
+
+    /** Returns a node's rotation phase, or an empty string if it is not rotating or no manager responds. */
+    String phase(FabricNode node) {
+        return fetchNode(node).path("rotation").asString("");
+    }
+}

@@ -1,0 +1,176 @@
+package io.wgfabric.scale.dataplane;
+
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
+import io.wgfabric.scale.report.LatencyTarget;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs UDP and TCP traffic between nodes while a test action executes, and measures loss and stalls. The traffic then
+ * continues for an equally long control period, which shows the disruption caused by the machine itself.
+ */
+final class TrafficHarness {
+    static final Duration DATAGRAM_INTERVAL = Duration.ofMillis(5);
+
+    /** The upper limit of the control period, which keeps short runs short. */
+    private static final Duration MAX_CONTROL_PERIOD =
+            Duration.ofSeconds(Integer.getInteger("fabric.control.seconds", 8));
+
+    /**
+     * The target for the longest TCP stall, raised to twice the control period's stall if that is higher. After a
+     * socket buffer overflow, the TCP retransmission alone takes at least 200 ms.
+     */
+    private static final double STALL_TARGET_MILLIS = 200;
+
+    /** WireGuard's REKEY_TIMEOUT. A stall this long means that the tunnel was down, not that the machine was slow. */
+    private static final double HANDSHAKE_RETRY_MILLIS = 5_000;
+
+    private static @Nullable FabricCluster sharedCluster;
+
+    private final FabricCluster fabric;
+
+    TrafficHarness(FabricCluster fabric) {
+        this.fabric = fabric;
+    }
+
+    /**
+     * The traffic measurements of one test action.
+     *
+     * @param flows the UDP flows over the whole measurement
+     * @param tcpPair the nodes that carry the TCP streams, from the first to the second
+     * @param during the iperf3 throughput during the action
+     * @param control the iperf3 throughput during the control period
+     * @param stallMillis the longest stall of the TCP probe during the action
+     * @param controlStallMillis the longest stall of the TCP probe during the control period
+     * @param excludedNodes nodes that were deliberately made unreachable, whose losses are ignored
+     */
+    record TrafficResult(
+            List<UdpFlow> flows,
+            NodePair tcpPair,
+            IperfStream.IntervalStats during,
+            IperfStream.IntervalStats control,
+            double stallMillis,
+            double controlStallMillis,
+            SocketBufferDrops drops,
+            Set<FabricNode> excludedNodes) {
+
+        /**
+         * Returns the unacceptable losses and stalls, or an empty list if there were none. Losses up to the receiver's
+         * socket buffer drops are tolerated, because they are caused by CPU starvation and not by WireGuard.
+         */
+        List<String> violations() {
+            List<String> violations = new ArrayList<>();
+            for (UdpFlow flow : flows) {
+                boolean included = excludedNodes.stream().noneMatch(flow::involves);
+                if (included && flow.lost() > drops.count(flow.to())) {
+                    violations.add(flow.from() + " → " + flow.to() + ": " + flow.lost() + " lost "
+                            + flow.receiveStats().missing() + ", silences "
+                            + flow.receiveStats().silences());
+                }
+            }
+            if (stallMillis >= HANDSHAKE_RETRY_MILLIS) {
+                violations.add("TCP was interrupted for " + stallMillis + " ms");
+            }
+            return violations;
+        }
+
+        /**
+         * Checks the TCP stall against its target, unless a socket buffer overflowed and TCP had to wait to retransmit.
+         */
+        void checkStall(String name) {
+            if (drops.count(tcpPair.first()) + drops.count(tcpPair.second()) == 0) {
+                LatencyTarget.check(
+                        "TCP stall, " + name,
+                        Duration.ofMillis(Math.round(Math.max(STALL_TARGET_MILLIS, 2 * controlStallMillis))),
+                        Duration.ofMillis(Math.round(stallMillis)));
+            }
+        }
+
+        String describe() {
+            return UdpTrafficDriver.table(flows)
+                    + String.format(
+                            Locale.ROOT,
+                            "TCP's longest stall: %.0f ms; undisturbed %.0f ms%n",
+                            stallMillis,
+                            controlStallMillis)
+                    + "iperf3 during:      " + during.describe() + "\niperf3 undisturbed: " + control.describe() + "\n"
+                    + drops;
+        }
+    }
+
+    /**
+     * Runs an action under traffic and reports the measurements.
+     *
+     * @param excludedNodes nodes whose losses are ignored
+     * @param action the action; the text that it returns is appended to the report
+     */
+    TrafficResult runDuring(
+            String name,
+            List<NodePair> pairs,
+            NodePair tcpPair,
+            Set<FabricNode> excludedNodes,
+            Function<UdpTrafficDriver, String> action) {
+        try (IperfStream tcp = IperfStream.between(tcpPair.first(), tcpPair.second(), fabric.logDirectory());
+                TcpStallMonitor stalls = TcpStallMonitor.between(fabric, tcpPair.first(), tcpPair.second());
+                UdpTrafficDriver udp = UdpTrafficDriver.start(fabric, pairs, DATAGRAM_INTERVAL)) {
+            SocketBufferDrops dropsBefore = SocketBufferDrops.of(fabric.nodes());
+            udp.awaitDelivery(flow -> true, Await.DEFAULT_TIMEOUT);
+            stalls.reset();
+            int actionStart = tcp.intervalCount();
+            String actionReport = action.apply(udp);
+            int actionEnd = tcp.intervalCount();
+            double stall = stalls.maxStallMillis();
+            long maxControlIntervals = MAX_CONTROL_PERIOD.dividedBy(IperfStream.INTERVAL);
+            int controlEnd = actionEnd + (int) Math.min(maxControlIntervals, actionEnd - actionStart);
+            Await.until("TCP goes on", () -> tcp.intervalCount() >= controlEnd);
+            double controlStall = stalls.maxStallMillis();
+            List<UdpFlow> flows = udp.stop();
+            TrafficResult result = new TrafficResult(
+                    flows,
+                    tcpPair,
+                    tcp.between(actionStart, actionEnd),
+                    tcp.between(actionEnd, controlEnd),
+                    stall,
+                    controlStall,
+                    SocketBufferDrops.of(fabric.nodes()).since(dropsBefore),
+                    excludedNodes);
+            TrafficHarness.report(name, result.describe() + "\n" + actionReport);
+            result.checkStall(name);
+            return result;
+        }
+    }
+
+    /**
+     * Returns a cluster of three managers and four peers that is shared by all suites and lives as long as this
+     * process. Each suite must leave all nodes running and no key rotation in progress.
+     */
+    static synchronized FabricCluster sharedCluster() {
+        if (sharedCluster == null) {
+            DebianPackages.ensureInstalled(Map.of("iperf3", "iperf3", "nft", "nftables"), System.out::println);
+            sharedCluster = FabricCluster.of(3, 4)
+                    .withEngine(FabricCluster.Engine.NETNS)
+                    .start();
+            sharedCluster.awaitMesh().requireComplete();
+        }
+        return sharedCluster;
+    }
+
+    /** Prints a report and appends it to a file in {@code target/dataplane}. */
+    static void report(String name, String text) {
+        System.out.println("\n" + name + "\n" + text);
+        TestFiles.append(Path.of("target", "dataplane", "report.txt"), "\n" + name + "\n" + text + "\n");
+    }
+}

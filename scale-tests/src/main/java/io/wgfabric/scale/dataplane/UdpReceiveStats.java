@@ -1,0 +1,35 @@
+package io.wgfabric.scale.dataplane;
+
+import java.util.List;
+
+/**
+ * The receiver's statistics for one UDP flow.
+ *
+ * @param from the sender's index
+ * @param received the number of distinct datagrams
+ * @param duplicates the number of datagrams that had already been received
+ * @param overtaken the number of datagrams that arrived out of order
+ * @param longestGapMillis the longest interval between two arrivals
+ * @param longestDelayMillis the longest one-way delay; sender and receiver share a machine and thus a clock
+ * @param missing the missing sequence numbers below the highest received, at most {@link DatagramTracker#MAX_MISSING}
+ * @param silences the gaps longer than {@link DatagramTracker#GAP_THRESHOLD_MILLIS}, at most
+ *     {@link DatagramTracker#MAX_GAPS}
+ */
+record UdpReceiveStats(
+        int from,
+        long received,
+        long duplicates,
+        long overtaken,
+        double longestGapMillis,
+        double longestDelayMillis,
+        List<Integer> missing,
+        List<ArrivalGap> silences) {
+
+    /**
+     * A period in which no datagram arrived.
+     *
+     * @param atNanos its start on the machine's monotonic clock
+     * @param missing the number of sequence numbers skipped during it
+     */
+    record ArrivalGap(long atNanos, double millis, long missing) {}
+}

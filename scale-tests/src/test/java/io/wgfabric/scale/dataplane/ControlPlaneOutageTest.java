@@ -1,0 +1,145 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Verifies that the data plane keeps working while all managers are down, and that the cluster converges afterwards.
+ *
+ * <ul>
+ *   <li>{@code -Dfabric.outage.seconds=600}: duration of the outage; default 30. A WireGuard session lasts 180 s, so
+ *       only an outage of at least 200 s shows that pairs can rekey without a manager
+ * </ul>
+ */
+@Tag("dataplane")
+final class ControlPlaneOutageTest {
+    private static final Duration OUTAGE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.outage.seconds", 30));
+
+    /**
+     * The interval between datagrams in each direction. All pairs send at once, and two CPUs must have time left for
+     * other work.
+     */
+    private static final Duration SEND_INTERVAL = Duration.ofMillis(50);
+
+    /**
+     * The timeout for new sessions. It exceeds the 10 s + 5 s that WireGuard waits for a reply before it starts a
+     * handshake.
+     */
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
+
+    private final FabricCluster cluster = TrafficHarness.sharedCluster();
+
+    @Test
+    void trafficContinuesWhileAllManagersAreDown() {
+
+        List<FabricNode> managers = cluster.managers();
+        FabricNode restarted = cluster.node("p2");
+        FabricNode rebuilt = cluster.node("p3");
+        // This node's grace period of 15 s is shorter than any outage.
+        FabricNode ephemeral = cluster.addPeer(cluster.createToken(Role.PEER, 1, "--ephemeral", "--grace", "15s"));
+        cluster.awaitMesh().requireComplete();
+        int nodeCount = listNodes().size();
+        try (UdpTrafficDriver traffic = UdpTrafficDriver.start(cluster, NodePair.all(cluster.nodes()), SEND_INTERVAL)) {
+            traffic.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
+            managers.forEach(FabricNode::kill);
+            long outageStart = System.nanoTime();
+            Await.sleep(Duration.ofNanos(OUTAGE_DURATION.toNanos() / 3));
+
+            restarted.kill();
+            restarted.restart();
+            rebuilt.kill();
+            WireGuardInterfaces.kill(rebuilt);
+            long interfaceKilledAt = System.nanoTime();
+            rebuilt.restart();
+            Duration reconnectTime = traffic.awaitDelivery(direction -> true, HANDSHAKE_TIMEOUT);
+            double downtimeSeconds = (System.nanoTime() - interfaceKilledAt) / 1e9;
+            Await.sleep(OUTAGE_DURATION.minusNanos(System.nanoTime() - outageStart));
+            double outageSeconds = (System.nanoTime() - outageStart) / 1e9;
+            Duration finalCheckTime = traffic.awaitDelivery(direction -> true, Duration.ofSeconds(5));
+
+            cluster.restart(managers);
+            Duration convergenceTime =
+                    Await.until("all nodes are online and have the same", () -> hasConverged(nodeCount));
+            Await.sleep(Duration.ofSeconds(5));
+            List<UdpFlow> directions = traffic.stop();
+            List<UdpFlow> unaffected = directions.stream()
+                    .filter(direction -> !direction.involves(rebuilt))
+                    .toList();
+            TrafficHarness.report(
+                    String.format(Locale.ROOT, "all managers dead for %.0f s", outageSeconds),
+                    summary(
+                                    "pairs of the node whose WireGuard was killed",
+                                    directions.stream()
+                                            .filter(direction -> direction.involves(rebuilt))
+                                            .toList())
+                            + summary("all other pairs", unaffected)
+                            + String.format(
+                                    Locale.ROOT,
+                                    "the killed WireGuard and its interface: all pairs talk again after %.1f s (of that"
+                                            + " %.1f s after the agent's start)%n",
+                                    downtimeSeconds,
+                                    reconnectTime.toMillis() / 1e3)
+                            + "at the end of the outage every pair talked within " + Durations.format(finalCheckTime)
+                            + "\nafter the managers' return all nodes had the same within "
+                            + Durations.format(convergenceTime));
+            assertEquals(
+                    List.of(),
+                    unaffected.stream()
+                            .filter(direction -> direction.lost() > 0)
+                            .toList());
+            assertEquals(nodeCount, listNodes().size(), "nobody is removed for a silence that nobody could hear");
+        } finally {
+            cluster.remove(ephemeral);
+        }
+    }
+
+    /** Returns whether exactly this many nodes exist, and all are online and have applied the same netmap. */
+    private boolean hasConverged(int nodeCount) {
+        List<JsonNode> rows = listNodes();
+        return rows.size() == nodeCount
+                && rows.stream().allMatch(row -> row.path("status").asString("").equals("online"))
+                && rows.stream()
+                                .map(row -> row.path("applied").asLong(-1))
+                                .distinct()
+                                .count()
+                        == 1;
+    }
+
+    private static String summary(String label, List<UdpFlow> directions) {
+        long sent = directions.stream().mapToLong(UdpFlow::sent).sum();
+        long lost = directions.stream().mapToLong(UdpFlow::lost).sum();
+        double maxGapMillis = directions.stream()
+                .mapToDouble(direction -> direction.receiveStats().longestGapMillis())
+                .max()
+                .orElse(0);
+        return String.format(
+                Locale.ROOT,
+                "%s: %d directions, %d sent, %d lost, longest gap %.0f ms%n",
+                label,
+                directions.size(),
+                sent,
+                lost,
+                maxGapMillis);
+    }
+
+    private List<JsonNode> listNodes() {
+        return cluster.restClient()
+                .sendWithRetry("GET", "/v1/nodes", null)
+                .path("items")
+                .valueStream()
+                .toList();
+    }
+}

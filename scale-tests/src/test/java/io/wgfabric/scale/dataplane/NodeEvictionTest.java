@@ -1,0 +1,193 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.LatencyTarget;
+import io.wgfabric.scale.report.Table;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Measures how quickly a quarantined or removed node disappears from the WireGuard interfaces of all other nodes.
+ *
+ * <ul>
+ *   <li>{@code -Dfabric.evicted.nodes=21}: number of nodes; default 9
+ *   <li>{@code -Dfabric.evicted.rounds=10}: repetitions of each scenario; default 2
+ * </ul>
+ */
+@Tag("dataplane")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class NodeEvictionTest {
+    private static final int NODES = Integer.getInteger("fabric.evicted.nodes", 9);
+    private static final int ROUNDS = Integer.getInteger("fabric.evicted.rounds", 2);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /** The eviction latency that an operator can expect, even if all nodes share one busy host. */
+    private static final Duration LATENCY_TARGET = Duration.ofSeconds(5);
+
+    private final FabricCluster cluster = FabricCluster.of(1, NODES - 1)
+            .withEngine(FabricCluster.Engine.NETNS)
+            .start();
+    private final List<Double> quarantineSeconds = new ArrayList<>();
+    private final List<Double> removalSeconds = new ArrayList<>();
+
+    @AfterAll
+    void tearDown() {
+        cluster.close();
+    }
+
+    private FabricNode lastPeer() {
+        List<FabricNode> peers =
+                cluster.peers().stream().filter(FabricNode::isRunning).toList();
+        return peers.get(peers.size() - 1);
+    }
+
+    private List<FabricNode> runningNodesExcept(Set<FabricNode> excluded) {
+        return cluster.nodes().stream()
+                .filter(node -> node.isRunning() && !excluded.contains(node))
+                .toList();
+    }
+
+    /** Starts the eviction and returns, for each node, the seconds until none of the keys is left on its interfaces. */
+    private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
+        holders.forEach(node -> assertTrue(
+                WireGuardInterfaces.peerKeys(node).stream().anyMatch(keys::contains),
+                node + " has no key that could go"));
+        Map<FabricNode, Double> evictionSeconds = new HashMap<>();
+        long start = System.nanoTime();
+        Thread evictionThread = new Thread(evict, "order");
+        evictionThread.start();
+        while (evictionSeconds.size() < holders.size() && System.nanoTime() - start < Await.DEFAULT_TIMEOUT.toNanos()) {
+            for (FabricNode node : holders) {
+                if (!evictionSeconds.containsKey(node)
+                        && WireGuardInterfaces.peerKeys(node).stream().noneMatch(keys::contains)) {
+                    evictionSeconds.put(node, (System.nanoTime() - start) / 1e9);
+                }
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        assertEquals(holders.size(), evictionSeconds.size(), "only from " + evictionSeconds.keySet());
+        return List.copyOf(evictionSeconds.values());
+    }
+
+    private static String summarize(List<Double> seconds) {
+        List<Double> sorted = seconds.stream().sorted().toList();
+        return String.format(
+                Locale.ROOT,
+                "best %.3f s, median %.3f s, worst %.3f s of %d interfaces",
+                sorted.get(0),
+                sorted.get(sorted.size() / 2),
+                sorted.get(sorted.size() - 1),
+                sorted.size());
+    }
+
+    private static void checkLatency(String name, List<Double> seconds) {
+        LatencyTarget.check(name, LATENCY_TARGET, Duration.ofMillis(Math.round(1000 * Collections.max(seconds))));
+    }
+
+    @Test
+    @Order(1)
+    void quarantineEvictsKeyAndReleaseRestoresIt() {
+        cluster.awaitMesh().requireComplete();
+        assertFalse(
+                cluster.restClient().get("/v1/status").isMissingNode(), "the client is connected before it is timed");
+        FabricNode node = lastPeer();
+        Set<String> keys = cluster.publicKeys(node);
+        List<Duration> recoveryTimes = new ArrayList<>();
+        for (int round = 0; round < ROUNDS; round++) {
+            quarantineSeconds.addAll(measureEviction(
+                    runningNodesExcept(Set.of(node)),
+                    keys,
+                    () -> cluster.restClient()
+                            .sendWithRetry("POST", nodePath(node) + "/quarantine", Map.of("reason", "proof"))));
+            Await.until("its own interface goes", () -> !WireGuardInterfaces.exist(node));
+            cluster.restClient().sendWithRetry("POST", nodePath(node) + "/release", null);
+            recoveryTimes.add(cluster.awaitMesh().requireComplete().elapsed());
+        }
+        TrafficHarness.report(
+                "quarantine",
+                summarize(quarantineSeconds) + "\nall pairs up again after its release: "
+                        + Durations.format(recoveryTimes));
+        checkLatency("eviction by quarantine", quarantineSeconds);
+    }
+
+    private static String nodePath(FabricNode node) {
+        return "/v1/nodes/" + node.name();
+    }
+
+    @Test
+    @Order(2)
+    void removalEvictsKeyAndAgentLogsReason() {
+        Table table = new Table("removed", "its last words");
+        for (int round = 0; round < ROUNDS; round++) {
+            FabricNode node = round == 0 ? lastPeer() : addReplacementPeer();
+            removalSeconds.addAll(measureEviction(
+                    runningNodesExcept(Set.of(node)),
+                    cluster.publicKeys(node),
+                    () -> cluster.restClient().sendWithRetry("DELETE", nodePath(node) + "?reason=sold", null)));
+            Await.until("its agent ends", () -> !node.isRunning());
+            List<String> lastLines = node.tailOutput(2);
+            assertFalse(WireGuardInterfaces.exist(node), "it keeps an interface");
+            assertTrue(String.join("\n", lastLines).contains("sold"), () -> "it does not say why: " + lastLines);
+            table.row(node.name(), lastLines.get(lastLines.size() - 1));
+        }
+        TrafficHarness.report("removal", summarize(removalSeconds) + "\n" + table);
+        checkLatency("eviction by removal", removalSeconds);
+    }
+
+    private FabricNode addReplacementPeer() {
+        FabricNode node = cluster.addPeer(cluster.createToken(Role.PEER, 1));
+        cluster.awaitMesh().requireComplete();
+        return node;
+    }
+
+    @Test
+    @Order(3)
+    void cascadingRevocationEvictsAllNodesOfToken() {
+
+        List<Double> seconds = new ArrayList<>();
+        for (int round = 0; round < Math.max(1, ROUNDS / 3); round++) {
+            JoinToken token = cluster.createToken(Role.PEER, 2);
+            Set<FabricNode> joined = Set.copyOf(cluster.addPeers(2, token));
+            cluster.awaitMesh().requireComplete();
+            Set<String> keys = new TreeSet<>(joined.stream()
+                    .flatMap(node -> cluster.publicKeys(node).stream())
+                    .collect(Collectors.toSet()));
+            seconds.addAll(measureEviction(
+                    runningNodesExcept(joined),
+                    keys,
+                    () -> cluster.runCliJson("token", "revoke", token.id(), "--cascade")));
+            joined.forEach(node -> Await.until("its interface goes", () -> !WireGuardInterfaces.exist(node)));
+            joined.forEach(node -> cluster.restClient().sendWithRetry("DELETE", nodePath(node), null));
+            joined.forEach(node -> Await.until("its agent ends", () -> !node.isRunning()));
+        }
+        TrafficHarness.report("token revoke --cascade of two nodes, with the start of the command", summarize(seconds));
+        checkLatency("eviction by token revocation", seconds);
+    }
+}

@@ -1,0 +1,136 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Verifies that enabling, rotating and disabling pre-shared keys loses no packets between peers. */
+@Tag("dataplane")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class PresharedKeyTrafficTest {
+
+    private final FabricCluster cluster = TrafficHarness.sharedCluster();
+    private final KeyRotationDriver rotations = new KeyRotationDriver(cluster);
+    private final TrafficHarness traffic = new TrafficHarness(cluster);
+
+    private FabricNode peer(int number) {
+        return cluster.node("p" + number);
+    }
+
+    private Duration setPresharedKeys(String state) {
+        long start = System.nanoTime();
+        cluster.runCliJson("mesh", "set", "--pre-shared-keys", state);
+        Await.until("all nodes have keys for it", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** Returns whether no node still needs a key rotation. Returns false if the manager is too busy to respond. */
+    private boolean isRotationComplete() {
+        return cluster.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+                && cluster.nodes().stream().allMatch(rotations::isIdle);
+    }
+
+    /** Returns the PSKs keyed by {@code "node peer"}, each as it is configured on the first of the two. */
+    private Map<String, String> presharedKeys() {
+        Map<String, String> names = new HashMap<>();
+        for (FabricNode node : cluster.nodes()) {
+            names.put(node.publicKey(), node.name());
+        }
+        Map<String, String> keys = new TreeMap<>();
+        for (FabricNode node : cluster.nodes()) {
+            WireGuardInterfaces.presharedKeys(node)
+                    .forEach((peer, key) -> keys.put(node.name() + " " + names.getOrDefault(peer, peer), key));
+        }
+        return keys;
+    }
+
+    /** Asserts that every pair has a unique PSK that is the same at both ends. */
+    private void assertUniqueKeyPerPair(Map<String, String> keys) {
+        int nodeCount = cluster.nodes().size();
+        assertEquals(nodeCount * (nodeCount - 1), keys.size(), keys.keySet().toString());
+        assertEquals(nodeCount * (nodeCount - 1) / 2, Set.copyOf(keys.values()).size());
+        keys.forEach((pair, key) -> {
+            String[] ends = pair.split(" ", 2);
+            assertEquals(key, keys.get(ends[1] + " " + ends[0]), pair);
+        });
+    }
+
+    @Test
+    @Order(1)
+    void enablingAndRotatingPsksLosesNoPackets() {
+        List<NodePair> pairs = NodePair.all(cluster.peers());
+        TrafficHarness.TrafficResult outcome =
+                traffic.runDuring("pre-shared keys", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                    Duration enableTime = setPresharedKeys("on");
+                    Map<String, String> initialKeys = presharedKeys();
+                    assertUniqueKeyPerPair(initialKeys);
+                    List<Duration> rotationTimes = rotations.rotateWithCli(peer(1), 1);
+                    Map<String, String> rotatedKeys = presharedKeys();
+                    assertUniqueKeyPerPair(rotatedKeys);
+                    initialKeys.forEach((pair, key) -> {
+                        if (pair.contains("p1")) {
+                            assertNotEquals(key, rotatedKeys.get(pair), pair);
+                        } else {
+                            assertEquals(key, rotatedKeys.get(pair), pair);
+                        }
+                    });
+                    return "all seven nodes had them after " + Durations.format(enableTime) + "; a rotation: "
+                            + Durations.format(rotationTimes);
+                });
+        assertEquals(List.of(), outcome.violations());
+    }
+
+    /** The interface is deleted too, so every PSK must come from the node's stored state. */
+    @Test
+    @Order(2)
+    void agentRestoresPsksWithoutManagers() {
+        Map<String, String> before = presharedKeys();
+        assertUniqueKeyPerPair(before);
+        List<FabricNode> managers = cluster.managers();
+        FabricNode restarted = peer(2);
+        List<NodePair> pairs = NodePair.star(restarted, cluster.peers());
+        try (UdpTrafficDriver flows = UdpTrafficDriver.start(cluster, pairs, TrafficHarness.DATAGRAM_INTERVAL)) {
+            flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
+            managers.forEach(FabricNode::kill);
+            restarted.kill();
+            WireGuardInterfaces.kill(restarted);
+            restarted.restart();
+            Duration reconnectTime = flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
+            assertEquals(before, presharedKeys());
+            TrafficHarness.report(
+                    "pre-shared keys without managers", "all pairs talk after " + Durations.format(reconnectTime));
+        } finally {
+            cluster.restart(managers);
+        }
+    }
+
+    @Test
+    @Order(3)
+    void disablingPsksLosesNoPackets() {
+        Await.until("it is at rest", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        List<NodePair> pairs = NodePair.all(cluster.peers());
+        TrafficHarness.TrafficResult outcome =
+                traffic.runDuring("pre-shared keys go", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                    Duration disableTime = setPresharedKeys("off");
+                    assertEquals(Map.of(), presharedKeys());
+                    return "no node had any after " + Durations.format(disableTime);
+                });
+        assertEquals(List.of(), outcome.violations());
+    }
+}

@@ -1,0 +1,200 @@
+package io.wgfabric.scale.dataplane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.Shell;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Upgrades a cluster node by node from the 0.1.0 package to this build and rolls it back, following the runbook. The
+ * cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages repository}
+ * builds both packages.
+ */
+@Tag("upgrade")
+final class RollingUpgradeTest {
+    private static final Path PACKAGES = Path.of("../target/packages");
+    private static final String OLD_VERSION = "0.1.0";
+    private static final Duration PING_INTERVAL = Duration.ofMillis(100);
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(200);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path directory;
+
+    @SuppressWarnings("NullAway.Init")
+    private FabricCluster cluster;
+
+    /**
+     * Unpacks a package and returns its launcher. Runs the launcher once to create its class-data-sharing archive, as
+     * after an installation.
+     */
+    private Path unpack(String file, String name) {
+        Shell.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
+        Path launcher = directory.resolve("usr/share/" + name + "/fabric");
+        assertTrue(Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
+                .ok());
+        return launcher;
+    }
+
+    @Test
+    void upgradeAndRollbackLoseNoPackets() {
+        Path oldLauncher = unpack("old/fabric_" + OLD_VERSION + "_all.deb", "fabric");
+        Path newLauncher = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "wgfabric");
+        try (FabricCluster started = FabricCluster.of(3, 10)
+                .withRoutedNetwork()
+                .withLauncher(oldLauncher)
+                .start()) {
+            cluster = started;
+            cluster.awaitMesh().requireComplete();
+            List<FabricNode> managers = cluster.managers();
+            FabricNode first = managers.get(0);
+            measure("one manager up and back", cluster.peers(), () -> {
+                FabricNode canary = managers.get(2);
+                switchVersionWithoutQuorum(canary, newLauncher);
+                cluster.runCliJson("node", "remove", canary.name());
+                wipe(canary, oldLauncher);
+                join(canary);
+            });
+
+            Path backup = directory.resolve("before.backup");
+            first.runCli("backup", backup);
+            Path sealingKey = directory.resolve("sealing.key");
+            first.runChecked(
+                    "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
+            int featureLevel = cluster.runCliJson("status").path("level").asInt();
+            measure("all up", cluster.peers(), () -> {
+                switchVersionWithoutQuorum(first, newLauncher);
+                cluster.nodes().stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
+                awaitVersion(BuildVersion.text(), FeatureLevels.LATEST);
+            });
+            // The backup contains this peer's old keys, so after the restore it is unreachable until it rotates again.
+            FabricNode rotated = cluster.peers().get(0);
+            cluster.rotateKeys(rotated);
+            cluster.awaitMesh().requireComplete();
+            List<FabricNode> others = cluster.peers().subList(1, cluster.peers().size());
+            PingStream rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
+            measure("all back, by the backup", others, () -> {
+                cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
+                restore(managers, oldLauncher, backup, sealingKey);
+                awaitVersion(OLD_VERSION, featureLevel);
+            });
+            cluster.awaitMesh().requireComplete();
+            System.out.println("the peer that was rotated after the backup: " + rotatedPeerPings.stop());
+        }
+    }
+
+    private static void restartWith(FabricNode node, Path launcher) {
+        stop(node);
+        node.local().setCommand(JvmCommands.launcher(launcher.toString(), List.of()));
+        node.relaunch();
+    }
+
+    private static void switchVersion(FabricNode node, Path launcher) {
+        restartWith(node, launcher);
+        node.awaitReady();
+    }
+
+    /**
+     * Managers of 0.1.0 use a different protocol, so the first upgraded manager has no quorum until a second one is
+     * upgraded.
+     */
+    private static void switchVersionWithoutQuorum(FabricNode manager, Path launcher) {
+        restartWith(manager, launcher);
+        Await.until(
+                manager + " waits for the others",
+                () -> manager.machine().output().contains("waiting for a majority"));
+    }
+
+    private static void stop(FabricNode node) {
+        node.local().process().destroy();
+        node.machine().awaitExit();
+    }
+
+    private static void wipe(FabricNode manager, Path launcher) {
+        stop(manager);
+        manager.runCli("server", "erase", "--yes");
+        manager.wipe();
+        manager.local().setCommand(JvmCommands.launcher(launcher.toString(), List.of()));
+    }
+
+    private void join(FabricNode manager) {
+        manager.launch(cluster.createToken(Role.MGMT, 1));
+        manager.awaitReady();
+    }
+
+    private void restore(List<FabricNode> managers, Path oldLauncher, Path backup, Path sealingKey) {
+        managers.forEach(manager -> wipe(manager, oldLauncher));
+        FabricNode first = managers.get(0);
+        first.runCli(
+                "restore", backup, "--backup-key", sealingKey, "--name", first.name(), "--advertise", first.address());
+        first.restart();
+        managers.stream().skip(1).forEach(this::join);
+    }
+
+    private void awaitVersion(String version, int featureLevel) {
+        Await.until("all nodes are online with version " + version, () -> {
+            long matching = cluster.restClient()
+                    .get("/v1/nodes")
+                    .path("items")
+                    .valueStream()
+                    .filter(node -> node.path("status").asString().equals("online")
+                            && node.path("version").asString("").equals(version))
+                    .count();
+            return matching == cluster.nodes().size()
+                    && cluster.restClient().get("/v1/status").path("level").asInt() == featureLevel;
+        });
+    }
+
+    private void measure(String step, List<FabricNode> peers, Runnable change) {
+        PingStream pings = IntStream.range(0, peers.size())
+                .mapToObj(i ->
+                        peers.get(i).startPing(peers.get((i + 1) % peers.size()).v4(), PING_INTERVAL))
+                .reduce(PingStream::and)
+                .orElseThrow();
+        AtomicBoolean done = new AtomicBoolean();
+        CompletableFuture<Duration> maxLatency =
+                CompletableFuture.supplyAsync(() -> maxWriteLatency(done), task -> new Thread(task).start());
+        long startNanos = System.nanoTime();
+        PingStats stats;
+        try {
+            stats = pings.measureDuring(change);
+        } finally {
+            done.set(true);
+        }
+        System.out.println(step + ": " + Durations.format(Durations.since(startNanos)) + "; " + stats + "; at most "
+                + Durations.format(maxLatency.join()) + " without a decision");
+        assertEquals(0, stats.lost(), step);
+    }
+
+    /** Sends one write after another until done, and returns the highest latency. */
+    private Duration maxWriteLatency(AtomicBoolean done) {
+        List<Duration> times = new ArrayList<>();
+        while (!done.get()) {
+            times.add(Durations.measure(
+                    () -> cluster.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"))));
+            Await.sleep(WRITE_INTERVAL);
+        }
+        return Durations.max(times);
+    }
+}
