@@ -2,8 +2,8 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.Transcript.Entry;
-import io.wgfabric.scale.docs.Walk.Done;
+import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
+import io.wgfabric.scale.docs.TranscriptRunner.StepResult;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
@@ -20,14 +20,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Does what a document says, from its first command to its last, with real managers and peers, and compares what they
- * print with what it shows. With {@code -Drunbook.write=true} the document gets what was printed.
+ * Runs every command of a document against real managers and peers, and compares the output with what the document
+ * shows. With {@code -Drunbook.write=true}, the document is updated with the actual output.
  */
 final class RunbookTest {
-    private static final boolean WRITE = Boolean.getBoolean("runbook.write");
+    private static final boolean UPDATE_DOCUMENT = Boolean.getBoolean("runbook.write");
 
-    /** Machines that lose their power where a section begins, since it is about that. */
-    private static final Map<String, List<String>> LOST = Map.of(
+    /** The hosts to power off at the start of a section, keyed by section heading. */
+    private static final Map<String, List<String>> HOSTS_TO_CRASH = Map.of(
             "Replace a dead manager",
             List.of("m3"),
             "Lose the majority",
@@ -43,75 +43,76 @@ final class RunbookTest {
             "All disks",
             List.of("m1", "m2", "m3"));
 
-    /** Machines that have another address from where a section begins. */
-    private static final Map<String, List<String>> MOVED = Map.of("Move the managers", List.of("m1", "m2", "m3"));
+    /** The hosts that get a new address at the start of a section, keyed by section heading. */
+    private static final Map<String, List<String>> HOSTS_TO_RENUMBER =
+            Map.of("Move the managers", List.of("m1", "m2", "m3"));
 
-    private final Map<Entry, Entry> printed = new HashMap<>();
-    private final Map<String, List<Duration>> times = new LinkedHashMap<>();
+    private final Map<Entry, Entry> updatedEntries = new HashMap<>();
+    private final Map<String, List<Duration>> sectionTimes = new LinkedHashMap<>();
 
     @Tag("runbook")
     @ParameterizedTest
     @ValueSource(strings = {"RUNBOOK.md", "COMPARISON.md"})
-    void everyCommandDoesWhatTheDocumentSays(String name) throws IOException {
-        walk(name);
+    void commandOutputMatchesDocument(String name) throws IOException {
+        runDocument(name);
     }
 
     @Tag("drills")
     @Test
-    void everyDiskIsLostInTurn_andThenAll() throws IOException {
-        walk("DRILL.md");
-        times.forEach((section, all) -> System.out.println(section + ": " + all.size() + " commands in "
-                + Durations.format(all.stream().reduce(Duration.ZERO, Duration::plus))));
+    void recoversFromLossOfEachDiskAndOfAllDisks() throws IOException {
+        runDocument("DRILL.md");
+        sectionTimes.forEach((section, durations) -> System.out.println(section + ": " + durations.size()
+                + " commands in " + Durations.format(durations.stream().reduce(Duration.ZERO, Duration::plus))));
     }
 
-    private void walk(String name) throws IOException {
-        Transcript document = Transcript.read(Path.of("..", "docs", name));
-        assertEquals(List.of(), document.strays(), "code that belongs to no command");
-        List<String> wrong = new ArrayList<>();
-        try (Walk walk = new Walk(document.machines())) {
+    private void runDocument(String name) throws IOException {
+        MarkdownTranscript document = MarkdownTranscript.read(Path.of("..", "docs", name));
+        assertEquals(List.of(), document.orphanedLines(), "code that belongs to no command");
+        List<String> failures = new ArrayList<>();
+        try (TranscriptRunner runner = new TranscriptRunner(document.hosts())) {
             String section = "";
             for (Entry entry : document.entries()) {
                 if (!entry.section().equals(section)) {
                     section = entry.section();
-                    LOST.getOrDefault(section, List.of()).forEach(walk::crash);
-                    MOVED.getOrDefault(section, List.of()).forEach(walk::move);
+                    HOSTS_TO_CRASH.getOrDefault(section, List.of()).forEach(runner::crash);
+                    HOSTS_TO_RENUMBER.getOrDefault(section, List.of()).forEach(runner::changeAddress);
                 }
-                long began = System.nanoTime();
-                String what = wrong(walk, entry);
-                times.computeIfAbsent(section, key -> new ArrayList<>()).add(Durations.since(began));
-                if (!what.isEmpty()) {
-                    wrong.add(name + ":" + (entry.line() + 1) + ": " + entry.machine() + "$ " + entry.command() + "\n"
-                            + what);
+                long startNanos = System.nanoTime();
+                String failure = runEntry(runner, entry);
+                sectionTimes.computeIfAbsent(section, key -> new ArrayList<>()).add(Durations.since(startNanos));
+                if (!failure.isEmpty()) {
+                    failures.add(name + ":" + (entry.line() + 1) + ": " + entry.host() + "$ " + entry.command() + "\n"
+                            + failure);
                 }
             }
         }
-        document.rewrite(printed);
-        assertEquals("", String.join("\n\n", wrong));
+        document.rewrite(updatedEntries);
+        assertEquals("", String.join("\n\n", failures));
     }
 
     /**
-     * Returns what is wrong with an entry; empty if all is as the document says. The entries after it are done in any
-     * case.
+     * Runs an entry and returns a description of the mismatch, or an empty string. It does not throw on failure, so
+     * that later entries still run.
      */
-    private String wrong(Walk walk, Entry entry) {
-        Done done;
+    private String runEntry(TranscriptRunner runner, Entry entry) {
+        StepResult result;
         try {
-            done = walk.type(entry);
+            result = runner.run(entry);
         } catch (LabException e) {
             return String.valueOf(e.getMessage());
         }
-        String said = String.join("\n", done.lines());
+        String output = String.join("\n", result.lines());
         if (entry.output().isEmpty()) {
-            if (WRITE) {
-                printed.put(entry, entry.with(done.command(), List.of()));
+            if (UPDATE_DOCUMENT) {
+                updatedEntries.put(entry, entry.with(result.command(), List.of()));
             }
-            return done.status() == 0 ? "" : "exit status " + done.status() + ":\n" + said;
+            return result.status() == 0 ? "" : "exit status " + result.status() + ":\n" + output;
         }
-        boolean alike = Likeness.of(entry.output(), done.lines());
-        if (WRITE && !(alike && Likeness.isPartial(entry.output()))) {
-            printed.put(entry, entry.with(done.command(), done.lines()));
+        boolean matches = TranscriptMatcher.matches(entry.output(), result.lines());
+        if (UPDATE_DOCUMENT && !(matches && TranscriptMatcher.isPartial(entry.output()))) {
+            updatedEntries.put(entry, entry.with(result.command(), result.lines()));
             return "";
         }
-        return alike ? "" : "printed:\n" + said;
+        return matches ? "" : "printed:\n" + output;
     }
 }

@@ -76,7 +76,7 @@ final class StageCoverageTest {
     void everyBenchmarkHasAStage() {
         Set<String> benchmarks = new TreeSet<>();
         for (Path file : list(ROOT.resolve("scale-tests/src/main/java/io/wgfabric/scale/bench"))) {
-            // The other programs of this package are the servers and clients that benchmarks start.
+            // The other main classes in this package are servers and clients that the benchmarks start.
             if (read(file).contains("void main(") && read(file).matches("(?s).*(Run\\.begin\\(|\\bTable\\b).*")) {
                 benchmarks.add(name(file).replace(".java", ""));
             }
@@ -85,9 +85,9 @@ final class StageCoverageTest {
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
     }
 
-    /** A benchmark among the test sources has to be a tagged test, since no stage calls a main method there. */
+    /** A benchmark in the test sources must be a tagged test, because no stage calls a main method there. */
     @Test
-    void everyProgramAmongTheTestSourcesIsUsedByATest() {
+    void everyMainClassInTestSourcesIsUsed() {
         for (Path module : modules) {
             List<Path> sources = testSources(module);
             for (Path program : sources) {
@@ -124,7 +124,7 @@ final class StageCoverageTest {
     }
 
     @Test
-    void everyProfileThatNeedsActivatingIsUsed() {
+    void everyOptInProfileIsUsed() {
         Set<String> profiles = new TreeSet<>();
         Stream.concat(Stream.of(ROOT), modules.stream())
                 .forEach(module -> profiles.addAll(matches(
@@ -133,7 +133,7 @@ final class StageCoverageTest {
         assertContainsAll(matches(" -P([\\w-]+)", scripts()), profiles, "Maven profiles that no script activates");
     }
 
-    /** Returns the code of all scripts, without their references to themselves. */
+    /** Returns the code of all CI scripts, without their references to themselves. */
     private static String scripts() {
         return String.join(
                 "\n",
@@ -148,7 +148,7 @@ final class StageCoverageTest {
                 List.of(), all.stream().filter(each -> !covered.contains(each)).toList(), message);
     }
 
-    /** Returns the first group of each match. */
+    /** Returns the first capturing group of each match. */
     private static Set<String> matches(String regex, String text) {
         return Pattern.compile(regex)
                 .matcher(text)

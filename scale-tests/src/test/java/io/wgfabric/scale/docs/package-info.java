@@ -1,4 +1,4 @@
-/** The documents, held against the program: every command in them exists, and those of the runbook are run. */
+/** Checks the documentation against the CLI: every documented command must parse, and the runbook is executed. */
 @NullMarked
 package io.wgfabric.scale.docs;
 

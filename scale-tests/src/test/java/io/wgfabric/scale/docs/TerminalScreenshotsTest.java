@@ -2,8 +2,8 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.scale.docs.Transcript.Entry;
-import io.wgfabric.scale.docs.Walk.Done;
+import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
+import io.wgfabric.scale.docs.TranscriptRunner.StepResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,11 +16,12 @@ import org.junit.jupiter.api.Test;
  * target/screenshots}, or to the directory in {@code -Dterminal.screenshots}.
  */
 @Tag("screenshots")
-final class PicturesTest {
-    private static final Path FOLDER = Path.of(System.getProperty("terminal.screenshots", "target/screenshots"));
-    private static final String ON_A_TERMINAL = "FABRIC_JAVA_OPTS=-Dfabric.terminal=true TERM=xterm ";
+final class TerminalScreenshotsTest {
+    private static final Path OUTPUT_DIRECTORY =
+            Path.of(System.getProperty("terminal.screenshots", "target/screenshots"));
+    private static final String TERMINAL_ENVIRONMENT = "FABRIC_JAVA_OPTS=-Dfabric.terminal=true TERM=xterm ";
 
-    private static final List<String> STAGE = List.of(
+    private static final List<String> SETUP_COMMANDS = List.of(
             "m1$ fabric server init",
             "m2$ fabric server join --token TOKEN",
             "m3$ fabric server join --token TOKEN",
@@ -33,15 +34,16 @@ final class PicturesTest {
             "m3$ ^C");
 
     @Test
-    void picturesAreMade() throws IOException {
-        try (Walk walk = new Walk(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
-            for (String line : STAGE) {
-                assertEquals(0, walk.type(Entry.of(line)).status(), line);
+    void rendersScreenshots() throws IOException {
+        try (TranscriptRunner runner =
+                new TranscriptRunner(List.of("m1", "m2", "m3", "web-1", "web-2", "db-1", "laptop"))) {
+            for (String line : SETUP_COMMANDS) {
+                assertEquals(0, runner.run(Entry.of(line)).status(), line);
             }
-            // The pictures wait until the managers notice that one of them is gone.
+            // Wait until the managers report m3 as offline before taking the screenshots.
             assertEquals(
                     0,
-                    walk.type(Entry.of("m1$ fabric node show m3", "status: offline", "..."))
+                    runner.run(Entry.of("m1$ fabric node show m3", "status: offline", "..."))
                             .status());
             for (String command : List.of(
                     "fabric status",
@@ -49,14 +51,16 @@ final class PicturesTest {
                     "fabric token create --role peer",
                     "fabric doctor",
                     "fabric audit --limit 12")) {
-                Done done = walk.type(Entry.of("m1$ " + ON_A_TERMINAL + command));
-                keep(command, String.join("\n", done.lines()));
+                StepResult result = runner.run(Entry.of("m1$ " + TERMINAL_ENVIRONMENT + command));
+                saveScreenshot(command, String.join("\n", result.lines()));
             }
         }
     }
 
-    private static void keep(String command, String printed) throws IOException {
+    private static void saveScreenshot(String command, String output) throws IOException {
         String name = command.split(" --", 2)[0].replace("fabric ", "").replace(' ', '-');
-        Files.writeString(Files.createDirectories(FOLDER).resolve(name + ".svg"), Picture.of(command, printed));
+        Files.writeString(
+                Files.createDirectories(OUTPUT_DIRECTORY).resolve(name + ".svg"),
+                TerminalSvgRenderer.render(command, output));
     }
 }

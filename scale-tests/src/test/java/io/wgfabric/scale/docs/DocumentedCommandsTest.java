@@ -1,0 +1,152 @@
+package io.wgfabric.scale.docs;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.javalin.cli.FabricCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/**
+ * Checks that every {@code fabric} command in the documentation, deployment files and help text still parses. This
+ * catches renamed commands and removed options. No command is executed.
+ */
+final class DocumentedCommandsTest {
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    private static final CommandLine PARSER = lenientParser();
+
+    private static List<CommandLine> withSubcommands(CommandLine command) {
+        List<CommandLine> commands = new ArrayList<>(List.of(command));
+        command.getSubcommands().values().stream().distinct().forEach(child -> commands.addAll(withSubcommands(child)));
+        return commands;
+    }
+
+    private static CommandLine lenientParser() {
+        CommandLine root = FabricCommand.commandLine();
+        withSubcommands(root)
+                .forEach(commandLine -> commandLine.getCommandSpec().parser().collectErrors(true));
+        return root;
+    }
+
+    /** Returns the parse errors of a command, or an empty list if it is valid. */
+    private static List<String> parseErrors(DocumentedCommand mention) {
+        return PARSER.parseArgs(mention.arguments().toArray(String[]::new)).asCommandLineList().stream()
+                .flatMap(commandLine -> commandLine.getParseResult().errors().stream())
+                .filter(error -> isRelevant(error, mention))
+                .map(error -> mention.location() + ": fabric " + String.join(" ", mention.arguments()) + ": "
+                        + error.getMessage())
+                .toList();
+    }
+
+    private static boolean isRelevant(Exception error, DocumentedCommand mention) {
+        if (error instanceof UnmatchedArgumentException unmatched) {
+            // A placeholder stays unmatched if it cannot be converted, for example to an address.
+            return !unmatched.getUnmatched().stream().allMatch(DocumentedCommand::isPlaceholder);
+        }
+        return mention.complete() && (error instanceof MissingParameterException || !mention.hasPlaceholder());
+    }
+
+    private static void assertAllParse(List<DocumentedCommand> mentions, int minCount) {
+        assertTrue(mentions.size() >= minCount, "only " + mentions.size() + " commands were found");
+        assertEquals(
+                "",
+                String.join(
+                        "\n",
+                        mentions.stream()
+                                .flatMap(mention -> parseErrors(mention).stream())
+                                .toList()));
+    }
+
+    private static List<Path> files(String directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(ROOT.resolve(directory))) {
+            return paths.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    private static boolean isMarkdown(Path file) {
+        return file.toString().endsWith(".md");
+    }
+
+    @Test
+    void commandsInDocumentationParse() throws IOException {
+        List<DocumentedCommand> mentions = new ArrayList<>(DocumentedCommand.findInMarkdown(ROOT.resolve("README.md")));
+        for (Path file : Stream.concat(files("docs").stream(), files("deploy").stream())
+                .filter(DocumentedCommandsTest::isMarkdown)
+                .toList()) {
+            mentions.addAll(DocumentedCommand.findInMarkdown(file));
+        }
+        assertAllParse(mentions, 100);
+    }
+
+    @Test
+    void commandsInDeploymentFilesParse() throws IOException {
+        Set<String> subcommands = FabricCommand.commandLine().getSubcommands().keySet();
+        List<DocumentedCommand> mentions = new ArrayList<>();
+        for (Path file :
+                files("deploy").stream().filter(file -> !isMarkdown(file)).toList()) {
+            mentions.addAll(DocumentedCommand.findInScript(file, subcommands));
+        }
+        assertAllParse(mentions, 8);
+    }
+
+    @Test
+    void helpExamplesParse() {
+        List<DocumentedCommand> mentions = new ArrayList<>();
+        for (CommandLine commandLine : withSubcommands(FabricCommand.commandLine())) {
+            for (String example : commandLine.getCommandSpec().usageMessage().footer()) {
+                mentions.addAll(DocumentedCommand.findIn(
+                        "help of " + commandLine.getCommandSpec().qualifiedName(), example.replace("%%", "%"), true));
+            }
+        }
+        assertAllParse(mentions, 80);
+    }
+
+    /** {@code RunbookTest} executes these commands. */
+    @Test
+    void comparisonPageCommandCountsAreCorrect() throws IOException {
+        List<String> commands = MarkdownTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
+                .map(MarkdownTranscript.Entry::command)
+                .toList();
+
+        int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");
+        assertEquals(3, firstPingIndex, "commands to the first tunnel");
+        assertEquals(
+                5,
+                commands.stream()
+                        .filter(command -> command.matches("fabric (server|peer) .*"))
+                        .count(),
+                "commands to three managers and two peers");
+    }
+
+    @Test
+    void detectsInvalidCommands() {
+        for (String invalid : List.of(
+                "fabric nodes list",
+                "fabric node lst",
+                "fabric token create --rolle peer",
+                "fabric token create --role worker",
+                "fabric token create",
+                "fabric node quarantine web-1 --reason lost laptop")) {
+            assertFalse(
+                    parseErrors(DocumentedCommand.findIn("here", invalid, true).get(0))
+                            .isEmpty(),
+                    invalid);
+        }
+        assertEquals(
+                List.of("node", "quarantine", "web-1", "--reason", "lost; sold"),
+                DocumentedCommand.findIn(
+                                "here", "# fabric node quarantine web-1 --reason \"lost; sold\"   # at once", true)
+                        .get(0)
+                        .arguments());
+    }
+}

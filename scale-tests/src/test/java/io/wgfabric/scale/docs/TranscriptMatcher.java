@@ -1,0 +1,81 @@
+package io.wgfabric.scale.docs;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the actual output of a command with the output shown in a document. It ignores what varies between runs:
+ * IDs, keys, times, sizes and extra progress lines.
+ */
+final class TranscriptMatcher {
+    /** Stands for any number of lines that the document omits. */
+    private static final String ELLIPSIS = "...";
+
+    /** Matches progress lines, which are printed only if a step takes seconds, as it can on a busy host. */
+    private static final Pattern PROGRESS = Pattern.compile("(the state is here, )?waiting for .*");
+
+    private static final Map<Pattern, String> NORMALIZATIONS = normalizations();
+
+    private TranscriptMatcher() {}
+
+    private static Map<Pattern, String> normalizations() {
+        Map<Pattern, String> rules = new LinkedHashMap<>();
+        // These lines depend on the WireGuard backend: the userspace one has more prerequisites than the kernel one.
+        rules.put(Pattern.compile("^(wireguard|tun|limits) +ok .*"), "");
+        rules.put(Pattern.compile("\\((wireguard-go|kernel)\\b[^)]*\\)"), "(WIREGUARD)");
+        rules.put(Pattern.compile("\\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z"), "TIME");
+        rules.put(Pattern.compile("\\b([a-z])-[0-9a-v]{13}\\b"), "$1-ID");
+        rules.put(Pattern.compile("\\bjoin:[0-9a-f]+"), "join:ID");
+        rules.put(Pattern.compile("\\bfd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::"), "fd::");
+        rules.put(Pattern.compile("\\b[0-9a-f]{12,}\\b"), "HEX");
+        rules.put(Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
+        rules.put(Pattern.compile("\\b[0-9.]+[KMG]?/[0-9.]+[KMG]?\\b(?!/)"), "TRAFFIC");
+        rules.put(Pattern.compile("(?i)\\b(revision|number) +[0-9]+"), "$1 N");
+        // The link points to whichever manager handled the request.
+        rules.put(Pattern.compile("https://\\S+/ui/"), "PAGE");
+        // The leader can change while a host is busy.
+        rules.put(Pattern.compile("^Leader +\\S+"), "Leader M");
+        rules.put(Pattern.compile("\\b(leader|follower)\\b"), "MANAGER");
+        rules.put(Pattern.compile("\\s+"), " ");
+        return rules;
+    }
+
+    static boolean isPartial(List<String> documented) {
+        return documented.contains(ELLIPSIS);
+    }
+
+    static boolean matches(List<String> documented, List<String> printed) {
+        List<String> expected = normalize(
+                documented.stream().filter(line -> !line.equals(ELLIPSIS)).toList());
+        List<String> actual = normalize(printed);
+        expected.removeIf(actual::remove);
+        actual.removeAll(
+                normalize(printed.stream().filter(PROGRESS.asMatchPredicate()).toList()));
+        return expected.isEmpty() && (isPartial(documented) || actual.isEmpty());
+    }
+
+    /**
+     * Masks variable values and sorts the words of each line, because cluster objects are listed in the order of their
+     * random IDs.
+     */
+    private static List<String> normalize(List<String> lines) {
+        List<String> normalized = new ArrayList<>();
+        for (String line : lines) {
+            String text = line;
+            for (Map.Entry<Pattern, String> rule : NORMALIZATIONS.entrySet()) {
+                text = rule.getKey().matcher(text).replaceAll(rule.getValue());
+            }
+            if (!text.isBlank()) {
+                normalized.add(Arrays.stream(text.strip().split("[ ,;()]+|[.:](?: |$)"))
+                        .sorted()
+                        .collect(Collectors.joining(" ")));
+            }
+        }
+        return normalized;
+    }
+}
