@@ -18,104 +18,102 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The agent on a kernel that has WireGuard, in a virtual machine, which {@code src/kernel/vm} starts and
- * {@code src/kernel/story} fills with life: a manager and two peers, as processes in network namespaces, and other
- * programs that take care of a host's network.
+ * Tests the agent with the kernel WireGuard backend in a virtual machine. {@code src/kernel/vm} boots the VM, and
+ * {@code src/kernel/story} runs a manager and two peers in network namespaces, alongside other network management
+ * software.
  */
 @Tag("kernel")
 final class KernelBackendTest {
-    /**
-     * The time for the whole story. Without KVM, on a machine that has other things to do as well, everything takes ten
-     * to twenty times as long.
-     */
-    private static final int LIMIT_SECONDS = Integer.getInteger("kernel.limit", 1620);
+    /** The timeout for the whole scenario. Without KVM and on a busy host, everything takes 10 to 20 times as long. */
+    private static final int TIMEOUT_SECONDS = Integer.getInteger("kernel.limit", 1620);
 
-    private static final int BUILD_SECONDS = 300;
+    private static final int BUILD_TIMEOUT_SECONDS = 300;
 
     /**
-     * The most bytes that a peer sends in that time. One packet that is encrypted again and again makes more in a
-     * second.
+     * The maximum number of bytes that a peer may send during the scenario. A routing loop that re-encrypts one packet
+     * exceeds it within a second.
      */
-    private static final long SENT_LIMIT = 20_000_000;
+    private static final long MAX_SENT_BYTES = 20_000_000;
 
-    private static final String RESULT = "RESULT ";
+    private static final String RESULT_PREFIX = "RESULT ";
 
-    private static Path run(int seconds, String... command) throws IOException, InterruptedException {
+    private static Path run(int timeoutSeconds, String... command) throws IOException, InterruptedException {
         Path output = Path.of("target", "kernel.log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(output.toFile())
                 .start();
-        boolean ended = process.waitFor(seconds, TimeUnit.SECONDS);
+        boolean exited = process.waitFor(timeoutSeconds, TimeUnit.SECONDS);
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
-        String words = String.join("\n", Files.readAllLines(output));
-        assertTrue(ended, () -> command[0] + " did not end in " + seconds + " s: " + words);
-        assertEquals(0, process.exitValue(), words);
+        String log = String.join("\n", Files.readAllLines(output));
+        assertTrue(exited, () -> command[0] + " did not end in " + timeoutSeconds + " s: " + log);
+        assertEquals(0, process.exitValue(), log);
         return output;
     }
 
-    /** Returns the results by their first word, each without it. */
-    private static Map<String, List<String>> results(Path output) throws IOException {
+    /** Returns the values of the result lines, grouped by result name. */
+    private static Map<String, List<String>> parseResults(Path output) throws IOException {
         Map<String, List<String>> results = new TreeMap<>();
         for (String line : Files.readAllLines(output)) {
-            int start = line.indexOf(RESULT);
+            int start = line.indexOf(RESULT_PREFIX);
             if (start >= 0) {
-                String[] words = line.substring(start + RESULT.length()).strip().split(" ", 2);
-                results.computeIfAbsent(words[0], name -> new ArrayList<>()).add(words.length > 1 ? words[1] : "");
+                String[] fields =
+                        line.substring(start + RESULT_PREFIX.length()).strip().split(" ", 2);
+                results.computeIfAbsent(fields[0], name -> new ArrayList<>()).add(fields.length > 1 ? fields[1] : "");
             }
         }
         return results;
     }
 
     @Test
-    void theAgentWorksOnTheKernelsWireGuard() throws IOException, InterruptedException {
-        String fabric = Path.of("..", "fabric").toRealPath().toString();
-        run(BUILD_SECONDS, fabric, "--version");
-        Path neighbours = Path.of("target", "neighbours").toAbsolutePath();
-        Neighbour.write(neighbours);
-        Path folder = Path.of("src", "kernel").toAbsolutePath();
+    void agentWorksWithKernelWireGuard() throws IOException, InterruptedException {
+        String launcher = Path.of("..", "fabric").toRealPath().toString();
+        run(BUILD_TIMEOUT_SECONDS, launcher, "--version");
+        Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
+        Neighbour.write(coexistenceScripts);
+        Path scriptDirectory = Path.of("src", "kernel").toAbsolutePath();
         Path output = run(
-                LIMIT_SECONDS,
-                folder.resolve("vm").toString(),
-                folder.resolve("story").toString(),
-                neighbours.toString(),
-                fabric);
-        Map<String, List<String>> results = results(output);
+                TIMEOUT_SECONDS,
+                scriptDirectory.resolve("vm").toString(),
+                scriptDirectory.resolve("story").toString(),
+                coexistenceScripts.toString(),
+                launcher);
+        Map<String, List<String>> results = parseResults(output);
         results.forEach((name, values) -> System.out.println("kernel: " + name + " " + values));
-        String words = String.join("\n", Files.readAllLines(output));
+        String log = String.join("\n", Files.readAllLines(output));
 
-        assertEquals(List.of("0"), results.get("status"), words);
-        assertEquals(List.of("m1 1", "p1 1", "p2 1"), results.get("kind"), words);
-        assertTrue(results.getOrDefault("backend", List.of("")).get(0).startsWith("kernel"), words);
+        assertEquals(List.of("0"), results.get("status"), log);
+        assertEquals(List.of("m1 1", "p1 1", "p2 1"), results.get("kind"), log);
+        assertTrue(results.getOrDefault("backend", List.of("")).get(0).startsWith("kernel"), log);
         assertEquals(
                 18, results.getOrDefault("mesh", List.of()).size(), "each to each, itself too, over both families");
-        assertNothingLost(results.getOrDefault("rotation", List.of()), 4);
-        assertNothingLost(results.getOrDefault("restart", List.of()), 2);
-        assertEquals(List.of("p1"), results.get("same-interface"), words);
-        assertNothingLost(results.getOrDefault("underlay", List.of()), 2);
-        assertEquals(List.of("nd-false", "nd-true", "nm"), results.get("device"), words);
-        assertEquals(1, results.getOrDefault("roaming", List.of()).size(), words);
-        assertNull(results.get("failed"), words);
-        assertEquals(10, results.getOrDefault("neighbour", List.of()).size(), words);
-        assertEquals(List.of("0"), results.get("in-clear"), words);
+        assertNoPacketLoss(results.getOrDefault("rotation", List.of()), 4);
+        assertNoPacketLoss(results.getOrDefault("restart", List.of()), 2);
+        assertEquals(List.of("p1"), results.get("same-interface"), log);
+        assertNoPacketLoss(results.getOrDefault("underlay", List.of()), 2);
+        assertEquals(List.of("nd-false", "nd-true", "nm"), results.get("device"), log);
+        assertEquals(1, results.getOrDefault("roaming", List.of()).size(), log);
+        assertNull(results.get("failed"), log);
+        assertEquals(10, results.getOrDefault("neighbour", List.of()).size(), log);
+        assertEquals(List.of("0"), results.get("in-clear"), log);
         assertTrue(
-                Long.parseLong(results.getOrDefault("sent-bytes", List.of("")).get(0)) < SENT_LIMIT,
-                "packets went round: " + words);
-        assertNothingLost(results.getOrDefault("quarantine", List.of()), 2);
-        assertEquals(List.of("p2"), results.get("key-was-there"), words);
-        assertEquals(List.of("p2"), results.get("silent"), words);
-        assertEquals(List.of("m1"), results.get("still-there"), words);
+                Long.parseLong(results.getOrDefault("sent-bytes", List.of("")).get(0)) < MAX_SENT_BYTES,
+                "packets went round: " + log);
+        assertNoPacketLoss(results.getOrDefault("quarantine", List.of()), 2);
+        assertEquals(List.of("p2"), results.get("key-was-there"), log);
+        assertEquals(List.of("p2"), results.get("silent"), log);
+        assertEquals(List.of("m1"), results.get("still-there"), log);
     }
 
-    /** Checks flows. Each is its name, how many packets were sent and how many were lost. */
-    private static void assertNothingLost(List<String> flows, int count) {
-        assertEquals(count, flows.size());
+    /** Asserts that no flow lost packets. Each flow is given as {@code NAME SENT LOST}. */
+    private static void assertNoPacketLoss(List<String> flows, int expectedFlows) {
+        assertEquals(expectedFlows, flows.size());
         for (String flow : flows) {
-            String[] words = flow.split(" ", -1);
-            assertTrue(Integer.parseInt(words[1]) > 20, "there was traffic: " + flow);
-            assertEquals("0", words[2], flow);
+            String[] fields = flow.split(" ", -1);
+            assertTrue(Integer.parseInt(fields[1]) > 20, "there was traffic: " + flow);
+            assertEquals("0", fields[2], flow);
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Tests that need a kernel with WireGuard, in the profile {@code kernel} alone. */
+/** Tests that require a kernel with WireGuard support. */
 @NullMarked
 package io.wgfabric.scale.kernel;
 
