@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.scale.nat.Neighbour;
+import io.wgfabric.scale.nat.CoexistingSoftware;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ final class KernelBackendTest {
         String launcher = Path.of("..", "fabric").toRealPath().toString();
         run(BUILD_TIMEOUT_SECONDS, launcher, "--version");
         Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
-        Neighbour.write(coexistenceScripts);
+        CoexistingSoftware.writeScripts(coexistenceScripts);
         Path scriptDirectory = Path.of("src", "kernel").toAbsolutePath();
         Path output = run(
                 TIMEOUT_SECONDS,

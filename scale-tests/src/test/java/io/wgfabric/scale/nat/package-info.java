@@ -1,4 +1,4 @@
-/** Peers behind NATs, with real managers and agents. */
+/** End-to-end tests of network features, with real managers and agents in network namespaces. */
 @NullMarked
 package io.wgfabric.scale.nat;
 

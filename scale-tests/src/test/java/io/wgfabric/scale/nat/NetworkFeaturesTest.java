@@ -17,36 +17,36 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One scenario with real TCP connections for each network feature, on one shared cluster. The feature's own suite
- * covers its failure modes. Needs root, nft, socat and dig.
+ * Tests each network feature with real TCP connections on one shared cluster. Failure modes are covered by each
+ * feature's own suite. Requires root, nft, socat and dig.
  */
 @Tag("features")
-final class FeaturesTest extends LabTest {
+final class NetworkFeaturesTest extends NamespaceTestBase {
     private static final int HTTP = 80;
     private static final int POSTGRES = 5432;
     private static final String SUBNET = "10.3.1.0/24";
 
-    /** The address of a lab router as the hosts behind it see it. */
+    /** The address of a test router as seen by the hosts behind it. */
     private static final String ROUTER_ADDRESS = "169.254.2.1";
 
     private static final String NO_CONNECTION = "";
 
-    private final FabricNode web = peer("web");
-    private final FabricNode db = peer("db");
-    private final FabricNode laptop = peer("laptop");
+    private final FabricNode web = addPeer("web");
+    private final FabricNode db = addPeer("db");
+    private final FabricNode laptop = addPeer("laptop");
 
-    FeaturesTest() {
+    NetworkFeaturesTest() {
         super(1, "event", "takes effect after");
         listen(db.host(), HTTP);
         listen(db.host(), POSTGRES);
-        fabric.awaitMesh().requireComplete();
+        cluster.awaitMesh().requireComplete();
     }
 
     /** Starts a TCP server that replies with the client's source address. */
     private void listen(NamespaceHost host, int port) {
         var unused = host.spawn(
                 Map.of(),
-                fabric.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
+                cluster.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
                 List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR"));
         await(
                 "socat listens on " + host,
@@ -84,7 +84,7 @@ final class FeaturesTest extends LabTest {
     void nodeNamesAndRecordsResolve() {
         awaitConnection(web, "db", POSTGRES, web.v4());
 
-        fabric.runCliJson("dns", "add", "orders", "CNAME", "db");
+        cluster.runCliJson("dns", "add", "orders", "CNAME", "db");
 
         table.row("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));
         assertEquals(
@@ -97,13 +97,13 @@ final class FeaturesTest extends LabTest {
     void subnetIsReachableOnlyWhileItsRouteIsApproved() {
         Address printer = serverBehind(db, "printer", "10.3.1.2");
         db.runCli("peer", "offer", SUBNET);
-        assertTrue(hearManagers(List.of(laptop, db)));
+        assertTrue(receivesNetmapUpdate(List.of(laptop, db)));
         assertEquals(NO_CONNECTION, connect(laptop, printer, HTTP));
 
-        approve(db, SUBNET);
+        approveRoutes(db, SUBNET);
         table.row("route approved", awaitConnection(laptop, printer, HTTP, ROUTER_ADDRESS));
 
-        approve(db, "none");
+        approveRoutes(db, "none");
         table.row("route withdrawn", awaitNoConnection(laptop, printer, HTTP));
     }
 
@@ -111,8 +111,8 @@ final class FeaturesTest extends LabTest {
     @Test
     void exitNodeCarriesInternetTrafficOnlyWhileSelected() {
         Address internet = serverBehind(web, "internet", "192.0.2.77");
-        route(web, "0.0.0.0/0");
-        assertTrue(hearManagers(List.of(laptop, web)));
+        advertiseAndApprove(web, "0.0.0.0/0");
+        assertTrue(receivesNetmapUpdate(List.of(laptop, web)));
         assertEquals(NO_CONNECTION, connect(laptop, internet, HTTP));
 
         laptop.runCli("peer", "exit", web);
@@ -126,15 +126,15 @@ final class FeaturesTest extends LabTest {
     @Test
     void policyAllowsOnlyListedSourcesAndPorts() {
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
-        fabric.runCliJson("node", "tag", "web", "+web");
+        cluster.runCliJson("node", "tag", "web", "+web");
         Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), """
                 rules:
                   - {from: ["tag:web"], to: ["node:db"], ports: [tcp/5432]}
                 """);
 
-        fabric.runCliJson("policy", "set", policy.toString());
+        cluster.runCliJson("policy", "set", policy.toString());
 
-        // A single timeout could be a slow machine, so wait for the filter itself.
+        // A single connection timeout could be due to a slow host, so wait for the packet filter itself.
         table.row(
                 "policy set",
                 await(
@@ -146,16 +146,16 @@ final class FeaturesTest extends LabTest {
         assertAccess(false, web, HTTP);
         assertAccess(false, laptop, POSTGRES);
 
-        fabric.runCliJson("policy", "revert", "0");
+        cluster.runCliJson("policy", "revert", "0");
         table.row("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
     }
 
-    /** Checks that a connection to the database and the manager's explanation both give the expected result. */
+    /** Asserts that both a real connection to the database and the policy explain API give the expected result. */
     private void assertAccess(boolean allowed, FabricNode client, int port) {
         String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
         assertEquals(
                 allowed,
-                fabric.restClient()
+                cluster.restClient()
                         .sendWithRetry("GET", explain, null)
                         .path("open")
                         .asBoolean(),
@@ -170,11 +170,11 @@ final class FeaturesTest extends LabTest {
     @Order(5)
     @Test
     void spokesConnectThroughTheHub() {
-        NamespaceHost hub = fabric.manager().host();
+        NamespaceHost hub = cluster.manager().host();
         hub.nft(
                 "table inet lab-hub { chain count { type filter hook forward priority -10; tcp dport 5432 counter; }; }");
 
-        fabric.runCliJson("mesh", "set", "--topology", "hub");
+        cluster.runCliJson("mesh", "set", "--topology", "hub");
 
         table.row(
                 "hub topology",
@@ -182,7 +182,7 @@ final class FeaturesTest extends LabTest {
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
         assertTrue(hub.countedPackets("lab-hub") > 0, "the hub forwarded the connection");
 
-        fabric.runCliJson("mesh", "set", "--topology", "mesh");
+        cluster.runCliJson("mesh", "set", "--topology", "mesh");
         table.row("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
@@ -195,18 +195,18 @@ final class FeaturesTest extends LabTest {
         laptop.kill();
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
 
-        fabric.runCliJson("node", "remove", laptop.name(), "--keep-token");
+        cluster.runCliJson("node", "remove", laptop.name(), "--keep-token");
 
         table.row(
                 "peer removed",
                 await(
                         "no node has the laptop's key",
-                        () -> fabric.runningNodes().stream()
+                        () -> cluster.runningNodes().stream()
                                 .noneMatch(node -> node.host()
                                         .sh("wg show $1 peers", FabricNode.INTERFACE)
                                         .contains(key))));
         assertEquals(NO_CONNECTION, connect(laptop, db.v4(), POSTGRES));
-        assertFalse(laptop.reaches(fabric.manager().v4()));
+        assertFalse(laptop.reaches(cluster.manager().v4()));
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
     }
 }

@@ -7,27 +7,27 @@ import io.wgfabric.simulation.netns.NamespaceHost;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A new user has one manager and adds a phone, with no other setting. */
+/** Verifies that a phone can be added to a single-manager cluster with default settings. */
 @Tag("devices")
 @Tag("smoke")
-final class FirstDeviceTest extends LabTest {
-    FirstDeviceTest() {
+final class DeviceQuickStartTest extends NamespaceTestBase {
+    DeviceQuickStartTest() {
         super(1, "step", "takes");
     }
 
     @Test
-    void aPhoneFindsTheServerByName() {
-        NamespaceHost phone = host("phone");
-        table.row("device add, wg-quick up", Durations.measure(() -> wgQuick(phone, deviceFile(phone, "phone.conf"))));
+    void deviceReachesManagerByName() {
+        NamespaceHost phone = addHost("phone");
+        table.row("device add, wg-quick up", Durations.measure(() -> wgQuickUp(phone, addDevice(phone, "phone.conf"))));
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
         table.row(
                 "ping m1",
                 await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
-        route(fabric.manager(), "0.0.0.0/0");
-        assertTrue(fabric.manager()
+        advertiseAndApprove(cluster.manager(), "0.0.0.0/0");
+        assertTrue(cluster.manager()
                 .runCli("device", "add", "laptop", "--exit", "--qr")
                 .matches("(?s).*AllowedIPs = 0.0.0.0/0.*▀.*"));
-        fabric.runCliJson("device", "remove", "phone");
-        await("the phone is cut off", () -> !phone.reaches(fabric.manager().v4()));
+        cluster.runCliJson("device", "remove", "phone");
+        await("the phone is cut off", () -> !phone.reaches(cluster.manager().v4()));
     }
 }

@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two routers lead to one site, and the one in use fails. */
+/** Verifies that traffic to a site with two subnet routers fails over when the active router fails. */
 @Tag("routing")
-final class SiteTest extends LabTest {
-    /** {@code -Dsite.rounds=20} runs it at full size. */
+final class SubnetRouterFailoverTest extends NamespaceTestBase {
+    /** {@code -Dsite.rounds=20} runs the test at full scale. */
     private static final int ROUNDS = Integer.getInteger("site.rounds", 2);
 
-    private static final String SITE = "10.3.1.0/24";
+    private static final String SITE_SUBNET = "10.3.1.0/24";
     private static final Address PRINTER = Address.parse("10.3.1.9");
 
-    private final FabricNode client = peer("client");
-    private final List<FabricNode> routers = new ArrayList<>(List.of(peer("r1"), peer("r2")));
-    private final NamespaceHost lan = host("lan");
+    private final FabricNode client = addPeer("client");
+    private final List<FabricNode> routers = new ArrayList<>(List.of(addPeer("r1"), addPeer("r2")));
+    private final NamespaceHost lan = addHost("lan");
 
-    SiteTest() {
+    SubnetRouterFailoverTest() {
         super(1, "the router", "rounds", "silence: median", "worst", "packets lost at its return");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (FabricNode router : routers) {
@@ -43,46 +43,48 @@ final class SiteTest extends LabTest {
                     router.name(),
                     router.host().namespace());
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
-            router.runCli("peer", "offer", SITE);
-            System.out.print(fabric.manager().runCli("node", "routes", router, "--approve", SITE, "--same-site"));
+            router.runCli("peer", "offer", SITE_SUBNET);
+            System.out.print(
+                    cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--same-site"));
         }
         client.machine().awaitPing(PRINTER);
     }
 
-    private void rounds(String fault, int seconds, Consumer<FabricNode> fail, Consumer<FabricNode> mend) {
-        List<Duration> silences = new ArrayList<>();
+    private void runFailoverRounds(
+            String fault, int targetSeconds, Consumer<FabricNode> injectFault, Consumer<FabricNode> repair) {
+        List<Duration> outages = new ArrayList<>();
         int lost = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode failing = routers.get(0);
-            silences.add(client.startPing(PRINTER)
+            FabricNode activeRouter = routers.get(0);
+            outages.add(client.startPing(PRINTER)
                     .measureDuring(() -> {
-                        fail.accept(failing);
-                        await("the other one carries", this::hasMoved);
+                        injectFault.accept(activeRouter);
+                        await("the other one carries", this::hasFailedOver);
                     })
                     .longestOutage());
             lost += client.startPing(PRINTER)
                     .measureDuring(() -> {
-                        mend.accept(failing);
-                        client.machine().awaitPing(failing.v4());
+                        repair.accept(activeRouter);
+                        client.machine().awaitPing(activeRouter.v4());
                     })
                     .lost();
-            assertTrue(hasMoved(), "the site went back");
+            assertTrue(hasFailedOver(), "the site went back");
             Collections.reverse(routers);
         }
-        table.row(fault, ROUNDS, Durations.median(silences), Durations.max(silences), lost);
-        latencyTarget("failover when a subnet router " + fault, seconds, Durations.max(silences));
+        table.row(fault, ROUNDS, Durations.median(outages), Durations.max(outages), lost);
+        checkLatency("failover when a subnet router " + fault, targetSeconds, Durations.max(outages));
         assertEquals(0, lost);
     }
 
-    /** Whether the packets leave by the second router; they may get there through a relay. */
-    private boolean hasMoved() {
-        return fabric.manager().allowedIps(routers.get(1)).contains(Prefix.parse(SITE));
+    /** Returns whether the site is routed through the standby router, possibly over a relay. */
+    private boolean hasFailedOver() {
+        return cluster.manager().allowedIps(routers.get(1)).contains(Prefix.parse(SITE_SUBNET));
     }
 
     @Order(1)
     @Test
-    void itsCableToTheSiteIsPulled() {
-        rounds(
+    void failsOverOnLanLinkFailure() {
+        runFailoverRounds(
                 "loses its LAN cable",
                 10,
                 router -> lan.sh("ip link set $1 down", router),
@@ -91,17 +93,17 @@ final class SiteTest extends LabTest {
 
     @Order(2)
     @Test
-    void itIsQuarantined() {
-        rounds(
+    void failsOverWhenRouterIsQuarantined() {
+        runFailoverRounds(
                 "is quarantined",
                 5,
-                router -> fabric.runCliJson("node", "quarantine", router.name(), "--reason", "odd"),
-                router -> fabric.runCliJson("node", "release", router.name()));
+                router -> cluster.runCliJson("node", "quarantine", router.name(), "--reason", "odd"),
+                router -> cluster.runCliJson("node", "release", router.name()));
     }
 
     @Order(3)
     @Test
-    void itDies() {
-        rounds("loses its power", 15, router -> router.host().powerOff(), FabricNode::restart);
+    void failsOverWhenRouterLosesPower() {
+        runFailoverRounds("loses its power", 15, router -> router.host().powerOff(), FabricNode::restart);
     }
 }

@@ -5,12 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Programs and settings that a node's machine may have beside the agent, as their package and an administrator set them
- * up. The scripts run as root on that machine, with {@code $LAB} for a folder that both machines see, {@code $SELF} and
- * {@code $VPN} for the addresses of this machine and of one that serves a VPN, {@code $WEB} for a host of "the
- * internet", and {@code $POOL} for the fabric's IPv4 pool.
+ * Third-party software and host settings that the agent must coexist with, configured as their package and an
+ * administrator would.
+ *
+ * <p>The scripts run as root on the node's host with these variables: {@code $LAB}, a directory shared with the VPN
+ * server; {@code $SELF} and {@code $VPN}, the addresses of the host and of the VPN server; {@code $WEB}, an "internet"
+ * host; and {@code $POOL}, the cluster's IPv4 pool.
  */
-public enum Neighbour {
+public enum CoexistingSoftware {
     NFTABLES(
             "nftables' service is reloaded", List.of("nft"), List.of("nftables.conf"), "", "nft -f /etc/nftables.conf"),
 
@@ -134,7 +136,9 @@ public enum Neighbour {
             until ping -c 1 -W 1 172.30.3.1; do :; done
             """),
 
-    /** Uses strongSwan's own ESP, since not every kernel of a laboratory has one; rules and routes are the same. */
+    /**
+     * Uses strongSwan's userspace ESP, because not every test kernel supports ESP. The rules and routes are the same.
+     */
     STRONGSWAN(
             "strongSwan, a full tunnel",
             List.of("ipsec", "/usr/lib/ipsec/charon"),
@@ -212,7 +216,7 @@ public enum Neighbour {
                 $(cat $LAB/server) $(wg pubkey <$LAB/client) >$LAB/exit.conf
             wg-quick up $LAB/exit.conf
             """,
-            // The tunnel has to lead somewhere, since WireGuard's packets go into it.
+            // The tunnel must be functional, because the agent's WireGuard packets are routed into it.
             TAILSCALE.script.replace("ip tuntap add tailscale0 mode tun", "wireguard-go tailscale0") + """
             wg set tailscale0 private-key $LAB/client fwmark 0x80000 \\
                 peer $(wg pubkey <$LAB/server) endpoint $VPN:51998 allowed-ips 0.0.0.0/0
@@ -235,22 +239,22 @@ public enum Neighbour {
 
     private final String title;
     private final String programs;
-    private final String settings;
-    private final String server;
+    private final String configFiles;
+    private final String serverScript;
     private final String script;
 
     /**
-     * @param programs the programs that it needs
-     * @param settings the files and folders of {@code /etc} that it changes
-     * @param server the script that runs before, on the machine that serves the VPN, or where the machine's own line
-     *     ends; empty for nothing
-     * @param script the script that starts it, and ends once it is in force
+     * @param programs the required executables
+     * @param configFiles the files and directories in {@code /etc} that the scripts modify
+     * @param serverScript the script that runs first, on the VPN server or on the host's upstream router; may be empty
+     * @param script the script that starts the software and returns once it is active
      */
-    Neighbour(String title, List<String> programs, List<String> settings, String server, String script) {
+    CoexistingSoftware(
+            String title, List<String> programs, List<String> configFiles, String serverScript, String script) {
         this.title = title;
         this.programs = String.join(" ", programs);
-        this.settings = String.join(" ", settings);
-        this.server = server;
+        this.configFiles = String.join(" ", configFiles);
+        this.serverScript = serverScript;
         this.script = script;
     }
 
@@ -259,40 +263,43 @@ public enum Neighbour {
     }
 
     List<String> programs() {
-        return words(programs);
+        return splitWords(programs);
     }
 
-    List<String> settings() {
-        return words(settings);
+    List<String> configFiles() {
+        return splitWords(configFiles);
     }
 
-    /** Returns whether the server is at the other end of the machine's line, as a home's router is. */
-    boolean isOnTheLine() {
+    /** Returns whether the server runs at the other end of the host's link, like a home router. */
+    boolean serverIsOnLink() {
         return this == DHCLIENT;
     }
 
-    /** Returns whether it is a firewall that closes by its administrator's word, which the agent only reports. */
-    boolean closes() {
+    /**
+     * Returns whether this is a firewall that its administrator configured to block traffic, which the agent only
+     * reports.
+     */
+    boolean blocksTraffic() {
         return this == UFW || this == NFTABLES_CLOSED;
     }
 
-    /** Writes the scripts for a laboratory that is not in Java: {@code NAME}, and before it {@code NAME.server}. */
-    public static void write(Path folder) {
-        for (Neighbour each : values()) {
-            TestFiles.write(folder.resolve(each.name()), each.script);
-            TestFiles.write(folder.resolve(each.name() + ".server"), each.server);
+    /** Writes the scripts for test harnesses outside Java: {@code NAME.server}, to be run first, and {@code NAME}. */
+    public static void writeScripts(Path directory) {
+        for (CoexistingSoftware software : values()) {
+            TestFiles.write(directory.resolve(software.name()), software.script);
+            TestFiles.write(directory.resolve(software.name() + ".server"), software.serverScript);
         }
     }
 
-    String server() {
-        return server;
+    String serverScript() {
+        return serverScript;
     }
 
     String script() {
         return script;
     }
 
-    private static List<String> words(String text) {
+    private static List<String> splitWords(String text) {
         return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
     }
 }

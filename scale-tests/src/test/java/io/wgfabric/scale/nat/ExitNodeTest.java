@@ -1,0 +1,193 @@
+package io.wgfabric.scale.nat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Verifies that a peer reaches the internet through an exit node and never leaks traffic over its own uplink. The
+ * "internet" is a host to which only the exit node has a route.
+ */
+@Tag("routing")
+final class ExitNodeTest extends NamespaceTestBase {
+    private static final Address WEB = Address.parse("192.0.2.77");
+    private static final Address WEB_V6 = Address.parse("2001:db8:77::2");
+    private static final String DEFAULT_ROUTES = "0.0.0.0/0,::/0";
+
+    /** Counts packets that leak over the peer's uplink: everything except WireGuard and traffic to managers. */
+    private static final String LEAK_COUNTERS = """
+            table inet lab-leak {
+              chain out {
+                type filter hook postrouting priority filter;
+                oifname "eth0" meta nfproto ipv4 udp sport { 51820, 51821 } accept
+                oifname "eth0" ip daddr 10.77.0.0/16 accept
+                oifname "eth0" meta nfproto ipv4 counter
+                oifname "eth0" ip6 daddr %s counter
+              }
+            }
+            """;
+
+    /** Counts echo requests whose source address is not the exit node's. */
+    private static final String SOURCE_COUNTERS = """
+            table inet lab-arrivals {
+              chain in {
+                type filter hook input priority filter;
+                icmp type echo-request ip saddr != %s counter
+                icmpv6 type echo-request ip6 saddr != %s counter
+              }
+            }
+            """;
+
+    private final FabricNode exitNode = addPeer("x");
+    private final NamespaceHost web = network.addBehind(exitNode.host(), "web", WEB.toString());
+    private final NamespaceHost host = addHost("c");
+    private final String rulesBeforeJoin = routingRules();
+    private final FabricNode peer;
+    private final String rulesWithoutExitNode;
+
+    /** The value of the leak counter from the periods in which the peer used its own default route. */
+    private long leakBaseline;
+
+    ExitNodeTest() {
+        super(2, "step", "measured");
+        exitNode.host().sh("set -- $(ip -o route get $1); ip addr add 2001:db8:77::1/64 dev $3 nodad", WEB);
+        web.sh("ip addr add $1/64 dev eth0 nodad; ip route replace default via 2001:db8:77::1", WEB_V6);
+        web.nft(SOURCE_COUNTERS.formatted("169.254.2.1", "2001:db8:77::1"));
+        network.addAddress(host, Address.parse("2001:db8:1::1"));
+        peer = cluster.addPeer(host);
+        host.awaitPing(exitNode.v6());
+        rulesWithoutExitNode = routingRules();
+        host.nft(LEAK_COUNTERS.formatted(WEB_V6));
+    }
+
+    /** Returns the peer's policy routing rules and its exit node routes. */
+    private String routingRules() {
+        return host.sh("for v in 4 6; do ip -$v rule; ip -$v route show table 5182 || :; done");
+    }
+
+    private Duration awaitInternetReachable() {
+        return Await.until("the internet answers", () -> peer.reaches(WEB, WEB_V6));
+    }
+
+    private void awaitInternetUnreachable() {
+        await(
+                "the internet is silent",
+                () -> peer.unreachable(List.of(WEB, WEB_V6)).size() == 2);
+    }
+
+    private boolean hasStatus(FabricNode node, String status) {
+        return cluster.restClient()
+                .get("/v1/nodes/" + node)
+                .path("status")
+                .asString("")
+                .equals(status);
+    }
+
+    /** Selects the exit node. The command returns once the uplink is blocked, so leaks are counted from then on. */
+    private Duration selectExitNode() {
+        peer.runCli("peer", "exit", exitNode);
+        leakBaseline = host.countedPackets("lab-leak");
+        return awaitInternetReachable();
+    }
+
+    @AfterEach
+    void assertNoLeaks() {
+        assertEquals(leakBaseline, host.countedPackets("lab-leak"));
+    }
+
+    @Order(1)
+    @Test
+    void exitNodeIsOptInAndMasqueradesTraffic() {
+        advertiseAndApprove(exitNode, DEFAULT_ROUTES);
+        assertFalse(Await.poll(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
+        assertEquals(rulesWithoutExitNode, routingRules());
+        table.row("the peer asks for the exit node", selectExitNode());
+        assertEquals(0, web.countedPackets("lab-arrivals"));
+    }
+
+    @Order(2)
+    @Test
+    void keyRotationLosesNoPackets() {
+        PingStats stats =
+                peer.startPing(WEB).measureDuring(() -> List.of(peer, exitNode).forEach(cluster::rotateKeys));
+        table.row("the keys of both ends rotate", stats);
+        assertEquals(0, stats.lost());
+        assertTrue(peer.reaches(WEB, WEB_V6));
+    }
+
+    @Order(3)
+    @Test
+    void blocksInternetButNotManagersWhileExitNodeIsDown() {
+        PingStream pings = peer.startPing(WEB);
+        exitNode.disconnect();
+        await("the exit node is missed", () -> hasStatus(exitNode, "offline"));
+        peer.kill();
+        await("the peer is missed", () -> !hasStatus(peer, "online"));
+        peer.relaunch();
+        await("the new agent is heard", () -> hasStatus(peer, "online"));
+        awaitInternetUnreachable();
+        pings.close();
+        exitNode.reconnect();
+        table.row("it is plugged in again", awaitInternetReachable());
+    }
+
+    @Order(4)
+    @Test
+    void blocksInternetWhileInterfaceIsMissing() {
+        host.powerOff();
+        awaitInternetUnreachable();
+        peer.relaunch();
+        table.row("agent and interface are killed, and start", awaitInternetReachable());
+    }
+
+    @Order(5)
+    @Test
+    void blocksInternetWhileExitNodeIsUnapproved() {
+        approveRoutes(exitNode, "none");
+        awaitInternetUnreachable();
+        approveRoutes(exitNode, DEFAULT_ROUTES);
+        awaitInternetReachable();
+    }
+
+    @Order(6)
+    @Test
+    void blocksInternetWhilePeerIsQuarantined() {
+        cluster.runCliJson("node", "quarantine", peer.name(), "--reason", "odd traffic");
+        awaitInternetUnreachable();
+        cluster.runCliJson("node", "release", peer.name());
+        table.row("the peer is released from a quarantine", awaitInternetReachable());
+    }
+
+    @Order(7)
+    @Test
+    void deselectingExitNodeRestoresDefaultRoute() {
+        peer.runCli("peer", "exit", "off");
+        await("the rules are as before", () -> routingRules().equals(rulesWithoutExitNode));
+        assertTrue(host.sh("ip route get $1", WEB).contains(" dev eth0 "));
+        awaitInternetUnreachable();
+        assertTrue(host.countedPackets("lab-leak") > leakBaseline, "packets on the own line are counted");
+        leakBaseline = host.countedPackets("lab-leak");
+    }
+
+    @Order(8)
+    @Test
+    void leavingRemovesRoutingRules() {
+        selectExitNode();
+        peer.runCli("peer", "leave");
+        host.awaitExit();
+        await("the rules are as before the join", () -> routingRules().equals(rulesBeforeJoin));
+    }
+}

@@ -1,0 +1,189 @@
+package io.wgfabric.scale.nat;
+
+import static io.wgfabric.simulation.netns.NatRouter.Mapping.DEPENDENT;
+import static io.wgfabric.simulation.netns.NatRouter.Mapping.INDEPENDENT;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.netns.NatRouter.Mapping;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Verifies that two peers behind different kinds of NAT connect directly or through a relay. Each test uses a new pair
+ * of peers.
+ */
+@Tag("nat")
+final class NatTraversalTest extends NamespaceTestBase {
+    /** The outage target in seconds: up to 15 s to detect a dead path, then the new endpoint is tried. */
+    private static final int MAX_OUTAGE_SECONDS = 20;
+
+    /** The only scenario in which the pair never gets a direct path. */
+    private static final String RELAYED_SCENARIO = "both symmetric";
+
+    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(20);
+
+    private final List<NatRouter> nats = new ArrayList<>();
+    private int siteCount;
+
+    NatTraversalTest() {
+        super(2, "story", "first answer", "direct", "measured");
+    }
+
+    /** @param mapping the NAT's mapping behavior, or null for a host with a public address */
+    private NamespaceHost addSite(@Nullable Mapping mapping) {
+        NamespaceHost publicHost = addHost("r" + ++siteCount);
+        if (mapping == null) {
+            return publicHost;
+        }
+        nats.add(NatRouter.enable(publicHost, mapping, 51_820));
+        return network.addBehind(publicHost, "n" + siteCount, "10.1." + siteCount + ".2");
+    }
+
+    /**
+     * Joins two peers and counts lost pings from the first reply until the event ends. The second peer initiates the
+     * traffic.
+     */
+    private PingStats connectPair(String scenario, NamespaceHost first, NamespaceHost second, Runnable event) {
+        FabricNode firstPeer = cluster.addPeer(first);
+        FabricNode secondPeer = cluster.addPeer(second);
+        Duration firstReplyTime = second.awaitPing(firstPeer.v4());
+        PingStats stats = secondPeer.startPing(firstPeer.v4()).measureDuring(event);
+        table.row(scenario, firstReplyTime, isDirect(), stats);
+        assertEquals(!scenario.equals(RELAYED_SCENARIO), isDirect(), "whether they are direct in the end");
+        return stats;
+    }
+
+    private boolean isDirect() {
+        List<FabricNode> pair = cluster.peers();
+        return pair.get(0).isDirect(pair.get(1)) && pair.get(1).isDirect(pair.get(0));
+    }
+
+    private void awaitDirect() {
+        await("both ends are direct", this::isDirect);
+    }
+
+    /**
+     * Returns an event that disrupts a direct pair. The direct path either survives or is restored after a period on
+     * the relay.
+     */
+    private Runnable disruptDirectPath(Runnable disruption) {
+        return () -> {
+            awaitDirect();
+            disruption.run();
+            Await.poll(OBSERVATION_PERIOD, () -> !isDirect());
+            awaitDirect();
+        };
+    }
+
+    @AfterEach
+    void removePeers() {
+        cluster.peers().forEach(cluster::remove);
+        nats.clear();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"both open,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
+    void connectsDirectlyWithoutLossIfOnePeerIsPublic(
+            String scenario, @Nullable Mapping firstMapping, @Nullable Mapping secondMapping) {
+        assertEquals(
+                0,
+                connectPair(scenario, addSite(firstMapping), addSite(secondMapping), this::awaitDirect)
+                        .lost());
+    }
+
+    @Test
+    @Tag("smoke")
+    void connectsDirectlyThroughTwoNats() {
+        checkLatency(
+                "switch to a direct path between NATs",
+                1,
+                connectPair("both behind NATs", addSite(INDEPENDENT), addSite(INDEPENDENT), this::awaitDirect)
+                        .longestOutage());
+    }
+
+    @Test
+    @Tag("smoke")
+    void relaysBetweenSymmetricNatsWithoutLoss() {
+        Runnable assertStaysRelayed = () -> assertFalse(Await.poll(OBSERVATION_PERIOD, this::isDirect));
+        assertEquals(
+                0,
+                connectPair(RELAYED_SCENARIO, addSite(DEPENDENT), addSite(DEPENDENT), assertStaysRelayed)
+                        .lost());
+    }
+
+    @Test
+    void recoversFromNatReboot() {
+        Runnable reboot = disruptDirectPath(() -> nats.get(1).reboot(INDEPENDENT));
+        checkLatency(
+                "NAT reboot",
+                MAX_OUTAGE_SECONDS,
+                connectPair("a NAT reboots", addSite(INDEPENDENT), addSite(INDEPENDENT), reboot)
+                        .longestOutage());
+    }
+
+    @Test
+    void recoversFromAddressChange() {
+        NamespaceHost roamingHost = addSite(null);
+        Runnable move = disruptDirectPath(() -> network.changeAddress(roamingHost, Address.parse("203.0.113.1")));
+        checkLatency(
+                "address change",
+                MAX_OUTAGE_SECONDS,
+                connectPair("an address changes", addSite(null), roamingHost, move)
+                        .longestOutage());
+    }
+
+    @Test
+    void switchesToDirectPathWhenAvailable() {
+        Runnable change = () -> {
+            assertFalse(Await.poll(OBSERVATION_PERIOD, this::isDirect));
+            nats.forEach(nat -> nat.reboot(INDEPENDENT));
+            awaitDirect();
+        };
+        checkLatency(
+                "switch after the NAT type changes",
+                MAX_OUTAGE_SECONDS,
+                connectPair("NATs become direct", addSite(DEPENDENT), addSite(DEPENDENT), change)
+                        .longestOutage());
+    }
+
+    @Test
+    void bypassesSymmetricNatsOverIpv6() {
+        NamespaceHost first = addSite(DEPENDENT);
+        NamespaceHost second = addSite(DEPENDENT);
+        network.addAddress(first, Address.parse("2001:db8:1::" + siteCount));
+        network.addAddress(second, Address.parse("2001:db8:2::" + siteCount));
+        checkLatency(
+                "switch to a direct IPv6 path",
+                1,
+                connectPair("symmetric, with IPv6", first, second, this::awaitDirect)
+                        .longestOutage());
+    }
+
+    @Test
+    void subnetIsReachableOnlyWhileApproved() {
+        FabricNode router = addPeer("router");
+        FabricNode client = addPeer("other");
+        Address printer = addHostBehind(router, "10.3.1.2");
+        advertiseAndApprove(router, "10.3.1.0/24");
+        Duration firstReplyTime = client.machine().awaitPing(printer);
+        PingStats stats = client.startPing(printer).measureDuring(() -> cluster.rotateKeys(router));
+        table.row("a network behind a peer, whose keys rotate", firstReplyTime, isDirect(), stats);
+        assertEquals(0, stats.lost());
+        approveRoutes(router, "none");
+        await("the printer is silent", () -> !client.reaches(printer));
+    }
+}

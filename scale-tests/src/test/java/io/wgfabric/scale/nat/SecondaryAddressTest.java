@@ -1,0 +1,37 @@
+package io.wgfabric.scale.nat;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Address;
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Verifies that a node is reachable at a secondary address of its host, such as a cloud provider's floating IP. */
+@Tag("roaming")
+final class SecondaryAddressTest extends NamespaceTestBase {
+    private static final Address FLOATING_IP = Address.parse("203.0.113.9");
+
+    SecondaryAddressTest() {
+        super(1, "a node at its second address", "measured");
+    }
+
+    @Test
+    void repliesFromSecondaryAddressToFirewalledPeer() {
+        NamespaceHost serverHost = addHost("server");
+        network.addAddress(serverHost, FLOATING_IP);
+        FabricNode server = cluster.createNode(Role.PEER, serverHost);
+        server.launch(cluster.peerToken(), "--advertise", FLOATING_IP.toString());
+        server.awaitReady();
+        NamespaceHost firewalledHost = addHost("client");
+        firewalledHost.nft(
+                "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
+        FabricNode client = cluster.addPeer(firewalledHost);
+
+        table.row("the first answer", client.machine().awaitPing(server.v4()));
+
+        assertTrue(client.isDirect(server), "they talk through a manager");
+    }
+}

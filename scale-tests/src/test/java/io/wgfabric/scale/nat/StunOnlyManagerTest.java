@@ -1,0 +1,34 @@
+package io.wgfabric.scale.nat;
+
+import io.wgfabric.api.Role;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NatRouter;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests NAT traversal with a manager that has no tunnel and so can neither observe endpoints nor relay. A peer learns
+ * from the manager's STUN server that it is behind a NAT.
+ */
+@Tag("nat")
+final class StunOnlyManagerTest extends NamespaceTestBase {
+    StunOnlyManagerTest() {
+        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "first answer after");
+    }
+
+    @Test
+    void existingPeerBehindNatConnectsToNewPeer() {
+        FabricNode manager = cluster.createNode(Role.MGMT);
+        manager.launch(null, "--no-tunnel", "--stun-port", "3478");
+        await("the manager serves", () -> manager.machine().output().contains("is up."));
+        NamespaceHost router = addHost("router");
+        NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
+        FabricNode natPeer = cluster.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
+        natPeer.launch(cluster.peerToken());
+        natPeer.awaitReady();
+        table.row(cluster.addPeer(cluster.peerToken(), List.of()).machine().awaitPing(natPeer.v4()));
+    }
+}
