@@ -4,9 +4,9 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.scale.report.LatencySeries;
+import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeEvent;
-import io.wgfabric.scale.report.RunReport;
-import io.wgfabric.scale.report.Series;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,7 +32,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     private record EndpointUpdateRequest(NodeEndpoints endpoints) {}
 
     private final List<String> managers;
-    private final RunReport report;
+    private final LoadTestReport report;
     private final SharedHttp2Client httpClient = new SharedHttp2Client("127.0.0.1");
     private final ScheduledExecutorService scheduler =
             Executors.newScheduledThreadPool(2, SimulatedAgentFleet::newDaemonThread);
@@ -40,7 +40,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     private final AgentCounters counters = new AgentCounters();
     private int changeCount;
 
-    SimulatedAgentFleet(List<String> managers, RunReport report) {
+    SimulatedAgentFleet(List<String> managers, LoadTestReport report) {
         this.managers = List.copyOf(managers);
         this.report = report;
     }
@@ -89,17 +89,17 @@ final class SimulatedAgentFleet implements AutoCloseable {
 
     private void join(int index, String token, CountDownLatch firstMessages) {
         String name = "light-" + (index + 1);
-        report.event(NodeEvent.Kind.STARTED, name);
+        report.recordEvent(NodeEvent.EventType.STARTED, name);
         long start = System.nanoTime();
         List<String> managerOrder = new ArrayList<>(managers);
         Collections.rotate(managerOrder, index % managers.size());
         JoinedNode joinedNode = JoinedNode.join(
                 name, token, managerOrder, JoinedNode.endpoints(index, FIRST_PORT), index % VERIFY_ONE_IN == 0);
         report.series("join: from new keys to the certificate").recordSince(start);
-        report.event(NodeEvent.Kind.JOINED, name);
+        report.recordEvent(NodeEvent.EventType.JOINED, name);
         SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
         agents.add(agent);
-        Series series = report.series("join: from new keys to the first line of the stream");
+        LatencySeries series = report.series("join: from new keys to the first line of the stream");
         agent.start(() -> {
             series.recordSince(start);
             firstMessages.countDown();
@@ -113,7 +113,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
      * @param ackLatency records the acknowledgment latency
      * @return the {@link System#nanoTime} just before the first request
      */
-    long changeEndpoints(List<String> targetManagers, Series ackLatency) {
+    long changeEndpoints(List<String> targetManagers, LatencySeries ackLatency) {
         JoinedNode node = agents().get(changeCount % agents().size()).joinedNode();
         changeCount++;
         NodeEndpoints endpoints = JoinedNode.endpoints(changeCount, FIRST_PORT + 2 * changeCount);
@@ -148,7 +148,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
      * @param sinceNanos the start time for that latency
      * @return the number of agents that did not receive the change before the timeout
      */
-    long awaitPropagation(Series series, long sinceNanos, Duration timeout) {
+    long awaitPropagation(LatencySeries series, long sinceNanos, Duration timeout) {
         List<SimulatedAgent> allAgents = agents();
         var unused = await(timeout, () -> allAgents.stream().allMatch(agent -> agent.receivedAtNanos() != null));
         long missed = 0;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.api.Role;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.ResourceUsage;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
@@ -139,7 +139,7 @@ public final class AgentCpuBenchmark {
         try {
             Await.until("the agent has its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
             List<CpuSample> samples = new ArrayList<>();
-            Table table = new Table(
+            MarkdownTable table = new MarkdownTable(
                     "members",
                     "agent, ms a change",
                     "wireguard-go, ms a change",
@@ -150,7 +150,7 @@ public final class AgentCpuBenchmark {
                 run.sampleLoadAverage();
                 CpuSample sample = measure(size, agent.toHandle());
                 samples.add(sample);
-                table.row(
+                table.addRow(
                         Integer.toString(size),
                         format(sample.agentMillis()),
                         format(sample.wireGuardMillis()),

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.LabException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,16 +34,16 @@ public final class BenchmarkResultDiff {
         return Path.of(file);
     }
 
-    static Table table(Path beforeFile, Path afterFile) throws IOException {
+    static MarkdownTable table(Path beforeFile, Path afterFile) throws IOException {
         Map<String, List<Double>> before = readMetrics(beforeFile);
         Map<String, List<Double>> after = readMetrics(afterFile);
-        Table table = new Table("figure", "before", "after", "after / before");
+        MarkdownTable table = new MarkdownTable("figure", "before", "after", "after / before");
         before.forEach((name, beforeValues) -> {
             List<Double> afterValues = after.getOrDefault(name, List.of());
             if (!afterValues.isEmpty()) {
                 double beforeMedian = BenchmarkRun.median(beforeValues);
                 double afterMedian = BenchmarkRun.median(afterValues);
-                table.row(
+                table.addRow(
                         name,
                         format(beforeMedian),
                         format(afterMedian),

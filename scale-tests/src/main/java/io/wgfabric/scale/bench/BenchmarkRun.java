@@ -1,8 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.scale.report.Table;
-import io.wgfabric.scale.report.TablePage;
+import io.wgfabric.scale.report.HtmlTablePage;
+import io.wgfabric.scale.report.MarkdownTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -99,7 +99,7 @@ final class BenchmarkRun implements AutoCloseable {
     }
 
     /** Prints a table and saves it for the HTML report. */
-    void printTable(Table table) {
+    void printTable(MarkdownTable table) {
         print("%n%s", table);
         tables.add(table.rows());
     }
@@ -109,7 +109,7 @@ final class BenchmarkRun implements AutoCloseable {
         Path file = resultDirectory.resolve(name + ".json");
         Files.write(file, Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(result));
         Path page = resultDirectory.resolve(name + ".html");
-        Files.writeString(page, TablePage.of(name, describeMachine(), tables));
+        Files.writeString(page, HtmlTablePage.render(name, describeMachine(), tables));
         print("written: %s and %s", file, page);
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
@@ -286,11 +286,11 @@ public final class BuildComparisonBenchmark {
     }
 
     private void report(BenchmarkRun run) throws IOException {
-        Table table = new Table("work, medians", CURRENT, BASELINE, "ratio");
+        MarkdownTable table = new MarkdownTable("work, medians", CURRENT, BASELINE, "ratio");
         samples.forEach((metric, builds) -> {
             double current = BenchmarkRun.median(builds.getOrDefault(CURRENT, List.of()));
             double baseline = BenchmarkRun.median(builds.getOrDefault(BASELINE, List.of()));
-            table.row(metric, format(current), format(baseline), format(current / baseline));
+            table.addRow(metric, format(current), format(baseline), format(current / baseline));
         });
         run.printTable(table);
         BenchmarkRun.print("%s", run.describeMachine());

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Durations;
 import java.io.IOException;
@@ -40,11 +40,11 @@ public final class ContainerStartupBenchmark {
                     rounds.add(measure(run, tag));
                 }
             }
-            Table table = new Table("images, medians", "until all have joined, s", "an agent, MiB");
+            MarkdownTable table = new MarkdownTable("images, medians", "until all have joined, s", "an agent, MiB");
             for (String tag : tags) {
                 List<RoundResult> tagRounds =
                         rounds.stream().filter(round -> round.tag().equals(tag)).toList();
-                table.row(tag, median(tagRounds, RoundResult::seconds), median(tagRounds, RoundResult::agentMib));
+                table.addRow(tag, median(tagRounds, RoundResult::seconds), median(tagRounds, RoundResult::agentMib));
             }
             run.printTable(table);
             BenchmarkRun.print("%s", run.describeMachine());

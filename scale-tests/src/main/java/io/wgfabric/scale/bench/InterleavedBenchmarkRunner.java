@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -105,13 +105,13 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
      * @param unit the name of the counted operations, in the plural
      * @param baselines the systems relative to which throughput ratios are shown
      */
-    Table table(String unit, List<String> baselines) {
+    MarkdownTable table(String unit, List<String> baselines) {
         List<String> headings = new ArrayList<>(
                 List.of("system", "in flight", unit + "/s", "least", "most", "p50 ms", "p99 ms", "failed"));
         baselines.forEach(baseline -> headings.add("x " + baseline));
-        Table table = new Table(headings.toArray(String[]::new));
+        MarkdownTable table = new MarkdownTable(headings.toArray(String[]::new));
         for (int concurrency : concurrencyLevels) {
-            generators.keySet().forEach(system -> table.row(row(system, concurrency, baselines)));
+            generators.keySet().forEach(system -> table.addRow(row(system, concurrency, baselines)));
         }
         return table;
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Role;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Shell;
@@ -147,7 +147,7 @@ public final class LeaderFailoverBenchmark {
     }
 
     private void report(Map<String, SystemUnderTest> targets) throws IOException {
-        Table table = new Table("system", "client at", "kills", "median s", "least s", "worst s");
+        MarkdownTable table = new MarkdownTable("system", "client at", "kills", "median s", "least s", "worst s");
         for (String system : targets.keySet()) {
             for (String role : List.of("leader", "follower", "any")) {
                 List<Double> outages = samples.stream()
@@ -156,7 +156,7 @@ public final class LeaderFailoverBenchmark {
                                 role.equals("any") || sample.connectedTo().equals(role))
                         .map(sample -> sample.outageMillis() / 1000)
                         .toList();
-                table.row(
+                table.addRow(
                         system,
                         role,
                         Integer.toString(outages.size()),

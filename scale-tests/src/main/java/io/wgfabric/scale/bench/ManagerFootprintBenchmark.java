@@ -16,7 +16,7 @@ import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.JoinedNode;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.CdsTraining;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Shell;
@@ -150,9 +150,9 @@ public final class ManagerFootprintBenchmark {
                 maxLatencies,
                 baselineLatencies,
                 startMillis);
-        Table table = new Table("of " + members + " nodes", "median", "worst");
-        table.row("heap for each, KiB", format(result.heapKibPerMember()), "");
-        table.row("size of a snapshot, MiB", format(snapshotBytes / 1048576.0), "");
+        MarkdownTable table = new MarkdownTable("of " + members + " nodes", "median", "worst");
+        table.addRow("heap for each, KiB", format(result.heapKibPerMember()), "");
+        table.addRow("size of a snapshot, MiB", format(snapshotBytes / 1048576.0), "");
         addRow(table, "a snapshot is on the disk, ms", snapshotMillis);
         addRow(table, "longest wait for a command meanwhile, ms", maxLatencies);
         addRow(
@@ -165,8 +165,8 @@ public final class ManagerFootprintBenchmark {
         run.writeResults(result);
     }
 
-    private static void addRow(Table table, String name, List<Double> samples) {
-        table.row(name, format(BenchmarkRun.median(samples)), format(BenchmarkRun.max(samples)));
+    private static void addRow(MarkdownTable table, String name, List<Double> samples) {
+        table.addRow(name, format(BenchmarkRun.median(samples)), format(BenchmarkRun.max(samples)));
     }
 
     private static String format(double value) {

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -252,13 +252,13 @@ public final class NodeIsolationBenchmark {
     }
 
     private void report(List<Integer> sizes) throws IOException {
-        Table table =
-                new Table("members", "pulled", "rounds", "ours: median s", "worst s", "etcd: median s", "worst s");
+        MarkdownTable table = new MarkdownTable(
+                "members", "pulled", "rounds", "ours: median s", "worst s", "etcd: median s", "worst s");
         for (int size : sizes) {
             for (VictimRole victim : VictimRole.values()) {
                 List<Double> fabric = gaps(size, victim, "ours");
                 List<Double> etcd = gaps(size, victim, "etcd");
-                table.row(
+                table.addRow(
                         Integer.toString(size),
                         victim.label,
                         Integer.toString(fabric.size()),

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
@@ -101,7 +101,8 @@ public final class StartupLatencyBenchmark {
         if (DockerSwarmNode.isAvailable()) {
             measureSwarm(rounds);
         }
-        Table table = new Table("from process start to the first answer, ms", "median", "least", "worst");
+        MarkdownTable table =
+                new MarkdownTable("from process start to the first answer, ms", "median", "least", "worst");
         addRow(table, "fabric peer join: token, addresses, certificate, tunnel", joinMillis);
         addRow(table, "fabric peer run: the same peer, interface gone", restartMillis);
         addRow(table, "nebula: certificate signed beforehand", nebulaMillis);
@@ -134,8 +135,8 @@ public final class StartupLatencyBenchmark {
         return DockerSwarmNode.start(host, Files.createDirectories(directory().resolve(name)), log);
     }
 
-    private static void addRow(Table table, String name, List<Double> samples) {
-        table.row(
+    private static void addRow(MarkdownTable table, String name, List<Double> samples) {
+        table.addRow(
                 name,
                 format(BenchmarkRun.median(samples)),
                 format(samples.stream().mapToDouble(sample -> sample).min().orElse(0)),

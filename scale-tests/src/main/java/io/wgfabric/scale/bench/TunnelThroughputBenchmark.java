@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.api.Address;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.LabException;
@@ -80,8 +80,8 @@ public final class TunnelThroughputBenchmark {
         for (int round = 0; round < fabricRates.size(); round++) {
             ratios.add(fabricRates.get(round) / manualRates.get(round));
         }
-        Table table = new Table("way", "median Mbit/s", "least", "most");
-        rates.forEach((name, samples) -> table.row(
+        MarkdownTable table = new MarkdownTable("way", "median Mbit/s", "least", "most");
+        rates.forEach((name, samples) -> table.addRow(
                 name,
                 formatMegabits(BenchmarkRun.median(samples)),
                 formatMegabits(samples.stream().mapToDouble(rate -> rate).min().orElse(0)),

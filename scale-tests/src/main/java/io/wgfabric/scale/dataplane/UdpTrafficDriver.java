@@ -3,7 +3,7 @@ package io.wgfabric.scale.dataplane;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.dataplane.UdpProbeMain.ProbeStats;
 import io.wgfabric.scale.dataplane.UdpProbeMain.SendCount;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
@@ -231,7 +231,7 @@ final class UdpTrafficDriver implements AutoCloseable {
     }
 
     static String table(List<UdpFlow> flows) {
-        Table table = new Table(
+        MarkdownTable table = new MarkdownTable(
                 "direction",
                 "sent",
                 "received",
@@ -242,7 +242,7 @@ final class UdpTrafficDriver implements AutoCloseable {
                 "longest delay ms",
                 "sender's longest pause ms");
         for (UdpFlow entry : flows) {
-            table.row(
+            table.addRow(
                     name(entry),
                     Long.toString(entry.sent()),
                     Long.toString(entry.receiveStats().received()),

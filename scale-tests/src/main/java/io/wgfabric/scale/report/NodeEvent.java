@@ -3,17 +3,17 @@ package io.wgfabric.scale.report;
 import java.time.Duration;
 
 /**
- * Something that happened to a node.
+ * An event in a node's life, shown on the report's timeline.
  *
- * @param at the time since the run began
+ * @param elapsed the time since the start of the run
  */
-public record NodeEvent(Duration at, Kind kind, String node) {
+public record NodeEvent(Duration elapsed, EventType type, String node) {
 
     /**
-     * The kind of an event. A step that every node takes is a curve of how many have taken it, all else is a mark in
-     * time.
+     * The type of a node event. Milestones, which every node reaches, are plotted as cumulative curves; other events
+     * are plotted as markers.
      */
-    public enum Kind {
+    public enum EventType {
         STARTED("started", true),
         JOINED("joined", true),
         FIRST_HANDSHAKE("first handshake", true),
@@ -25,24 +25,24 @@ public record NodeEvent(Duration at, Kind kind, String node) {
         REVOKED("revoked", false),
         CHANGED("changed", false);
 
-        private final String text;
-        private final boolean step;
+        private final String label;
+        private final boolean milestone;
 
-        Kind(String text, boolean step) {
-            this.text = text;
-            this.step = step;
+        EventType(String label, boolean milestone) {
+            this.label = label;
+            this.milestone = milestone;
         }
 
-        String text() {
-            return text;
+        String label() {
+            return label;
         }
 
-        boolean isStep() {
-            return step;
+        boolean isMilestone() {
+            return milestone;
         }
     }
 
     double seconds() {
-        return at.toNanos() / 1e9;
+        return elapsed.toNanos() / 1e9;
     }
 }

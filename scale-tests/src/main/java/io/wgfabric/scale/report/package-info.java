@@ -1,7 +1,4 @@
-/**
- * Writes what a run measured into files: latencies without averaging, a summary that programs read, and one page for
- * people that needs nothing but itself.
- */
+/** Writes load test results as full latency histograms, a JSON summary and a self-contained HTML report. */
 @NullMarked
 package io.wgfabric.scale.report;
 

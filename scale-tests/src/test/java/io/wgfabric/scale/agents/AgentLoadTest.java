@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Role;
 import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.scale.report.LatencySeries;
+import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeEvent;
-import io.wgfabric.scale.report.RunReport;
-import io.wgfabric.scale.report.Series;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.io.IOException;
@@ -44,7 +44,8 @@ final class AgentLoadTest {
 
     private final int agentCount = Integer.getInteger("fabric.agents", 100);
     private final int changeCount = Integer.getInteger("fabric.changes", 30);
-    private final RunReport report = new RunReport(MANAGERS + " managers and " + agentCount + " light agents");
+    private final LoadTestReport report =
+            new LoadTestReport(MANAGERS + " managers and " + agentCount + " light agents");
 
     /** Installs native cryptography, as managers do, so that this process leaves more CPU time to them. */
     @BeforeAll
@@ -54,7 +55,7 @@ final class AgentLoadTest {
 
     @AfterEach
     void writeReport() throws IOException {
-        report.machine();
+        report.addSystemInfo();
         System.out.println(report.write(outputDirectory()));
     }
 
@@ -71,7 +72,7 @@ final class AgentLoadTest {
             join(fleet, cluster.createToken(Role.PEER, 0).text());
             CpuSample activeCpu = publishChanges(fleet, cluster);
             CpuSample idleCpu = measureIdle(fleet, cluster);
-            report.fact(
+            report.addEntry(
                     "all managers",
                     "processor time of a change, for each watcher",
                     activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount,
@@ -89,9 +90,9 @@ final class AgentLoadTest {
 
     private void join(SimulatedAgentFleet fleet, String token) throws InterruptedException {
         Duration elapsed = fleet.join(agentCount, token, Integer.getInteger("fabric.joining", 16), JOIN_TIMEOUT);
-        report.headline("agents joined", agentCount, "");
-        report.headline("joins a second", agentCount / seconds(elapsed), "/s");
-        report.headline("until the last had joined", seconds(elapsed), "s");
+        report.addHeadline("agents joined", agentCount, "");
+        report.addHeadline("joins a second", agentCount / seconds(elapsed), "/s");
+        report.addHeadline("until the last had joined", seconds(elapsed), "s");
         Set<Address> addresses = new TreeSet<>();
         fleet.agents()
                 .forEach(agent -> addresses.addAll(agent.joinedNode().node().addresses()));
@@ -118,8 +119,8 @@ final class AgentLoadTest {
     /** Makes changes through each manager in turn, waiting for every agent to receive one before making the next. */
     private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
         List<String> apis = cluster.apiAddresses();
-        Series acknowledged = report.series("change: acknowledged");
-        Series propagation = report.series("change: from asking to each agent");
+        LatencySeries acknowledged = report.series("change: acknowledged");
+        LatencySeries propagation = report.series("change: from asking to each agent");
         List<ProcessHandle> processes = processes(cluster);
         List<ResourceUsage> before = ResourceUsage.of(processes);
         long start = System.nanoTime();
@@ -141,7 +142,7 @@ final class AgentLoadTest {
         for (int i = 0; i < MANAGERS; i++) {
             String name = "m" + (i + 1);
             Path histogram = outputDirectory().resolve(name + "-heap-" + phase.replace(' ', '-') + ".txt");
-            report.fact(
+            report.addEntry(
                     name,
                     "live heap " + phase,
                     ResourceUsage.liveHeapKib(
@@ -168,9 +169,9 @@ final class AgentLoadTest {
         List<ResourceUsage> after = ResourceUsage.of(processes);
         for (int i = 0; i < processes.size(); i++) {
             String name = i < MANAGERS ? "m" + (i + 1) : "all agents";
-            report.fact(
+            report.addEntry(
                     name, "CPU at rest, of one processor", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
-            report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
+            report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
         }
         assertEquals(openedBefore, fleet.counters().streamAttempts.sum(), "streams that broke while nothing happened");
         return CpuSample.since(before, after, start);
@@ -183,11 +184,11 @@ final class AgentLoadTest {
         long start = System.nanoTime();
         for (int index : killed) {
             cluster.managers().get(index).local().process().destroyForcibly().waitFor();
-            report.event(NodeEvent.Kind.KILLED, "m" + (index + 1));
+            report.recordEvent(NodeEvent.EventType.KILLED, "m" + (index + 1));
         }
         for (int index : killed) {
             cluster.managers().get(index).relaunch();
-            report.event(NodeEvent.Kind.RESTARTED, "m" + (index + 1));
+            report.recordEvent(NodeEvent.EventType.RESTARTED, "m" + (index + 1));
         }
         List<String> apis = cluster.apiAddresses();
         List<String> reachableApis = IntStream.range(0, MANAGERS)
@@ -195,11 +196,11 @@ final class AgentLoadTest {
                 .mapToObj(apis::get)
                 .toList();
         fleet.changeEndpoints(reachableApis, report.series("change: acknowledged after " + scenario));
-        Series series = report.series(scenario + ": until each agent has heard of a change");
+        LatencySeries series = report.series(scenario + ": until each agent has heard of a change");
         long staleAgents = fleet.awaitPropagation(series, start, PROPAGATION_TIMEOUT);
-        report.headline(
+        report.addHeadline(
                 scenario + ": all have heard of a change", seconds(Duration.ofNanos(System.nanoTime() - start)), "s");
-        report.fact(
+        report.addEntry(
                 scenario,
                 "streams opened",
                 (double) fleet.counters().streamAttempts.sum() - openedBefore,
@@ -212,15 +213,15 @@ final class AgentLoadTest {
     private void reportCounters(SimulatedAgentFleet fleet) {
         AgentCounters counts = fleet.counters();
         String group = "all agents";
-        report.fact(group, "streams opened", (double) counts.streamAttempts.sum(), "");
-        report.fact(group, "streams refused", (double) counts.rejectedStreams.sum(), "");
-        report.fact(group, "streams that fell silent", (double) counts.streamTimeouts.sum(), "");
-        report.fact(group, "deltas heard", (double) counts.deltas.sum(), "");
-        report.fact(group, "full configurations heard", (double) counts.fullNetmaps.sum(), "");
-        report.fact(group, "text heard", counts.receivedChars.sum() / 1e6, "MB");
-        report.fact(group, "heartbeats taken", (double) counts.heartbeats.sum(), "");
-        report.fact(group, "heartbeats lost", (double) counts.failedHeartbeats.sum(), "");
-        report.fact(group, "gaps, of those that verify", (double) counts.deltaGaps.sum(), "");
+        report.addEntry(group, "streams opened", (double) counts.streamAttempts.sum(), "");
+        report.addEntry(group, "streams refused", (double) counts.rejectedStreams.sum(), "");
+        report.addEntry(group, "streams that fell silent", (double) counts.streamTimeouts.sum(), "");
+        report.addEntry(group, "deltas heard", (double) counts.deltas.sum(), "");
+        report.addEntry(group, "full configurations heard", (double) counts.fullNetmaps.sum(), "");
+        report.addEntry(group, "text heard", counts.receivedChars.sum() / 1e6, "MB");
+        report.addEntry(group, "heartbeats taken", (double) counts.heartbeats.sum(), "");
+        report.addEntry(group, "heartbeats lost", (double) counts.failedHeartbeats.sum(), "");
+        report.addEntry(group, "gaps, of those that verify", (double) counts.deltaGaps.sum(), "");
         assertEquals(0, counts.verificationFailures.sum(), "lines that were not to be believed");
         assertEquals(0, counts.removalNotices.sum(), "nodes that were told to be no member");
     }

@@ -8,7 +8,7 @@ import io.wgfabric.agent.ControlException;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCrypto;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class DosAttackImpactTest {
 
     @Test
     void noAttackerBlocksLegitimateClients() throws Exception {
-        Table table = new Table(
+        MarkdownTable table = new MarkdownTable(
                 "attacker",
                 "connections made, held",
                 "his requests",
@@ -87,7 +87,8 @@ final class DosAttackImpactTest {
         Files.writeString(outputDirectory.resolve("attackers.txt"), table.toString());
     }
 
-    private void runAttack(Table table, FabricCluster cluster, String attacker, DosAttack.AttackConfig attackSpec)
+    private void runAttack(
+            MarkdownTable table, FabricCluster cluster, String attacker, DosAttack.AttackConfig attackSpec)
             throws IOException {
         try (DosAttack attack =
                 DosAttack.start(directory.resolve(attacker.replaceAll("\\W", "")), cluster, attackSpec)) {
@@ -103,7 +104,7 @@ final class DosAttackImpactTest {
                     Long.toString(attack.latestStats().requests()),
                     peakMemory(cluster)));
             cells.addAll(measurements);
-            table.row(cells.toArray());
+            table.addRow(cells.toArray());
         }
     }
 

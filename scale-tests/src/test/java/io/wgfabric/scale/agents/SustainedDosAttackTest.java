@@ -7,8 +7,8 @@ import io.wgfabric.agent.ControlClient;
 import io.wgfabric.api.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCrypto;
-import io.wgfabric.scale.report.RunReport;
-import io.wgfabric.scale.report.Series;
+import io.wgfabric.scale.report.LatencySeries;
+import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class SustainedDosAttackTest {
     private final int agentCount = Integer.getInteger("fabric.agents", 100);
     private final int anonymousConnections = Integer.getInteger("siege.strangers", 1_000);
     private final Duration attackDuration = Duration.ofSeconds(Integer.getInteger("siege.seconds", 60));
-    private final RunReport report = new RunReport(agentCount + " agents beside " + anonymousConnections
+    private final LoadTestReport report = new LoadTestReport(agentCount + " agents beside " + anonymousConnections
             + " strangers, a hostile peer and a hostile operator");
     private final Set<String> writeRequestIds = new HashSet<>();
 
@@ -62,7 +62,7 @@ final class SustainedDosAttackTest {
 
     @AfterEach
     void writeReport() throws IOException {
-        report.machine();
+        report.addSystemInfo();
         System.out.println(report.write(Path.of("target", "siege")));
     }
 
@@ -83,17 +83,18 @@ final class SustainedDosAttackTest {
                 runWorkload(fleet, cluster, admin, System.nanoTime() + attackDuration.toNanos());
                 assertTrue(attack.isAlive(), "the attackers have ended");
                 reportUsage(before, ResourceUsage.of(ResourceUsage.managerProcesses(cluster)));
-                report.headline("connections that strangers held at once", (double) attack.maxOpenConnections(), "");
+                report.addHeadline("connections that strangers held at once", (double) attack.maxOpenConnections(), "");
                 DosAttack.AttackStats totals = attack.latestStats();
-                report.headline("connections that strangers made", (double) totals.connects(), "");
-                report.fact("attackers", "connections that could not be made", (double) totals.connectFailures(), "");
-                report.fact("attackers", "requests of the peer and the operator", (double) totals.requests(), "");
+                report.addHeadline("connections that strangers made", (double) totals.connects(), "");
+                report.addEntry(
+                        "attackers", "connections that could not be made", (double) totals.connectFailures(), "");
+                report.addEntry("attackers", "requests of the peer and the operator", (double) totals.requests(), "");
             }
-            report.headline(
+            report.addHeadline(
                     "heartbeats lost",
                     (double) fleet.counters().failedHeartbeats.sum() - lostBefore,
                     "");
-            report.headline(
+            report.addHeadline(
                     "streams of honest agents that broke",
                     (double) fleet.counters().streamAttempts.sum() - openedBefore,
                     "");
@@ -105,8 +106,8 @@ final class SustainedDosAttackTest {
     private void reportUsage(List<ResourceUsage> before, List<ResourceUsage> after) {
         for (int i = 0; i < after.size(); i++) {
             String name = "m" + (i + 1);
-            report.fact(name, "resident memory", after.get(i).residentMib(), "MiB");
-            report.fact(name, "of a processor", after.get(i).cpuPercentSince(before.get(i), attackDuration), "%");
+            report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
+            report.addEntry(name, "of a processor", after.get(i).cpuPercentSince(before.get(i), attackDuration), "%");
             assertTrue(after.get(i).residentMib() < DosAttack.MANAGER_MEMORY_LIMIT_MIB, name + " has " + after.get(i));
         }
     }
@@ -116,11 +117,11 @@ final class SustainedDosAttackTest {
      * that must reach every agent.
      */
     private void runWorkload(SimulatedAgentFleet fleet, FabricCluster cluster, ControlClient admin, long deadline) {
-        Series reusedConnection = report.series("a member asks over its connection");
-        Series newConnection = report.series("a member asks over a new connection");
-        Series writeLatency = report.series("an admin decides");
-        Series acknowledged = report.series("a node moves: acknowledged");
-        Series propagation = report.series("a node moves: until each agent has heard of it");
+        LatencySeries reusedConnection = report.series("a member asks over its connection");
+        LatencySeries newConnection = report.series("a member asks over a new connection");
+        LatencySeries writeLatency = report.series("an admin decides");
+        LatencySeries acknowledged = report.series("a node moves: acknowledged");
+        LatencySeries propagation = report.series("a node moves: until each agent has heard of it");
         JoinedNode node = fleet.agents().get(0).joinedNode();
         ControlClient client = new ControlClient(node.tls(), cluster.apiAddresses(), null);
         long nextWrite = System.nanoTime();
@@ -145,10 +146,10 @@ final class SustainedDosAttackTest {
                 assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
             }
         }
-        report.headline("decisions of an admin", writeRequestIds.size(), "");
+        report.addHeadline("decisions of an admin", writeRequestIds.size(), "");
     }
 
-    private static void fetchNetmap(ControlClient client, Series series) {
+    private static void fetchNetmap(ControlClient client, LatencySeries series) {
         long start = System.nanoTime();
         client.call("GET", "/v1/netmap", null, String.class);
         series.recordSince(start);

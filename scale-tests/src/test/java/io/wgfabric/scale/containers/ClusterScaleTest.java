@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
+import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeEvent;
-import io.wgfabric.scale.report.ReachMatrix;
-import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.scale.report.ReachabilityMatrix;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinTimings;
@@ -56,8 +56,8 @@ final class ClusterScaleTest {
     /** The number of times that one-off events are repeated, so that the report has several samples of each. */
     private static final int REPEATS = 3;
 
-    private final RunReport report = new RunReport(MANAGERS + " managers and " + PEERS + " peers: the leader killed, "
-            + LATE_PEERS + " more peers, keys rotated, a token revoked");
+    private final LoadTestReport report = new LoadTestReport(MANAGERS + " managers and " + PEERS
+            + " peers: the leader killed, " + LATE_PEERS + " more peers, keys rotated, a token revoked");
 
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
@@ -65,8 +65,8 @@ final class ClusterScaleTest {
 
     @BeforeAll
     void recordBootstrap() {
-        report.machine();
-        report.fact("times", "managers up", seconds(report.elapsed()), "s");
+        report.addSystemInfo();
+        report.addEntry("times", "managers up", seconds(report.elapsed()), "s");
     }
 
     @AfterAll
@@ -85,46 +85,48 @@ final class ClusterScaleTest {
         MeshReachability mesh = assertFullMesh("once all have joined", MANAGERS + PEERS);
         Duration meshedAt = report.elapsed();
         peers.forEach(peer -> recordJoin("join", peer));
-        report.headline("peers", PEERS, "");
-        report.headline("first manager's start to all joined", seconds(joinedAt), "s");
-        report.headline("joins a second", PEERS / seconds(joinedAt.minus(start)), "/s");
-        report.headline("first manager's start to the full mesh", seconds(meshedAt), "s");
-        report.fact("times", "peers joined", seconds(joinedAt.minus(start)), "s");
-        report.fact("times", "all pairs asked after that", seconds(mesh.elapsed()), "s");
+        report.addHeadline("peers", PEERS, "");
+        report.addHeadline("first manager's start to all joined", seconds(joinedAt), "s");
+        report.addHeadline("joins a second", PEERS / seconds(joinedAt.minus(start)), "/s");
+        report.addHeadline("first manager's start to the full mesh", seconds(meshedAt), "s");
+        report.addEntry("times", "peers joined", seconds(joinedAt.minus(start)), "s");
+        report.addEntry("times", "all pairs asked after that", seconds(mesh.elapsed()), "s");
     }
 
     /** Adds a peer's join timings, measured by its own clock, to the labeled series and to the timeline. */
     private void recordJoin(String label, FabricNode peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());
-        recordStep(label + ": process start → certificate", NodeEvent.Kind.JOINED, peer, start, times.admitted());
+        recordStep(label + ": process start → certificate", NodeEvent.EventType.JOINED, peer, start, times.admitted());
         recordStep(
                 label + ": process start → first handshake",
-                NodeEvent.Kind.FIRST_HANDSHAKE,
+                NodeEvent.EventType.FIRST_HANDSHAKE,
                 peer,
                 start,
                 times.handshake());
-        recordStep(label + ": process start → first ping", NodeEvent.Kind.FIRST_PING, peer, start, times.firstPing());
-        report.event(start, NodeEvent.Kind.STARTED, peer.name());
+        recordStep(
+                label + ": process start → first ping", NodeEvent.EventType.FIRST_PING, peer, start, times.firstPing());
+        report.recordEvent(start, NodeEvent.EventType.STARTED, peer.name());
     }
 
-    private void recordStep(String series, NodeEvent.Kind kind, FabricNode peer, Duration start, Duration elapsed) {
+    private void recordStep(
+            String series, NodeEvent.EventType kind, FabricNode peer, Duration start, Duration elapsed) {
         report.series(series).record(elapsed);
-        report.event(start.plus(elapsed), kind, peer.name());
+        report.recordEvent(start.plus(elapsed), kind, peer.name());
     }
 
     private MeshReachability assertFullMesh(String phase, int expectedNodes) {
         MeshReachability mesh = cluster.awaitMesh();
         List<String> names = List.copyOf(mesh.nodes().keySet());
-        ReachMatrix.Builder matrix = ReachMatrix.of(names);
+        ReachabilityMatrix.Builder matrix = ReachabilityMatrix.builder(names);
         for (String from : names) {
             for (String to : names) {
                 if (!from.equals(to) && !mesh.reaches(from, to)) {
-                    matrix.failed(from, to);
+                    matrix.addUnreachable(from, to);
                 }
             }
         }
-        report.reach(phase, matrix.build());
+        report.addReachability(phase, matrix.build());
         assertTrue(mesh.requireComplete().hasUniqueAddresses(), mesh.nodes()::toString);
         assertEquals(expectedNodes, names.size());
         return mesh;
@@ -136,7 +138,7 @@ final class ClusterScaleTest {
         IdleResourceUsage usage = IdleResourceUsage.measure(cluster, IDLE_DURATION);
         usage.addTo(report);
         double cpuPercent = usage.totalCpuPercent();
-        report.headline("all nodes at rest, of one processor", cpuPercent, "%");
+        report.addHeadline("all nodes at rest, of one processor", cpuPercent, "%");
         assertTrue(
                 cpuPercent < 100.0 * Runtime.getRuntime().availableProcessors(),
                 "they rest, and use " + cpuPercent + "% of the time");
@@ -151,20 +153,21 @@ final class ClusterScaleTest {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
             cluster.createToken(Role.PEER, 1);
-            report.fact("times", "a token is created", seconds(report.elapsed().minus(start)), "s");
+            report.addEntry(
+                    "times", "a token is created", seconds(report.elapsed().minus(start)), "s");
             FabricNode leader = killLeader();
             Duration killedAt = report.elapsed();
             List<FabricNode> latePeers = cluster.addPeers(LATE_PEERS);
             Duration joinedAt = report.elapsed();
             assertFullMesh("while " + leader.name() + " is dead", MANAGERS - 1 + PEERS + LATE_PEERS);
-            report.fact("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
+            report.addEntry("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
             latePeers.forEach(peer -> recordJoin("join after a kill", peer));
             assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the kill of the leader");
             restart(leader);
         }
         Duration recoveryTime = assertFullMesh("after its return", MANAGERS + PEERS + LATE_PEERS)
                 .elapsed();
-        report.fact("times", "all pairs after its return", seconds(recoveryTime), "s");
+        report.addEntry("times", "all pairs after its return", seconds(recoveryTime), "s");
         System.out.println("all managers: " + cluster.awaitConsistentState());
         for (int round = 1; round < REPEATS; round++) {
             restart(killLeader());
@@ -176,7 +179,7 @@ final class ClusterScaleTest {
     private FabricNode killLeader() {
         FabricNode leader = cluster.leader();
         leader.kill();
-        report.event(NodeEvent.Kind.KILLED, leader.name());
+        report.recordEvent(NodeEvent.EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
         cluster.createToken(Role.PEER, 1);
         report.series("leader killed → a token is created").recordSince(killedAt);
@@ -185,7 +188,7 @@ final class ClusterScaleTest {
 
     private void restart(FabricNode manager) {
         long start = System.nanoTime();
-        report.event(NodeEvent.Kind.RESTARTED, manager.name());
+        report.recordEvent(NodeEvent.EventType.RESTARTED, manager.name());
         manager.restart();
         report.series("killed manager's start → it serves").recordSince(start);
     }
@@ -216,7 +219,7 @@ final class ClusterScaleTest {
             try (PingStream pings = LabScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();
-                report.event(NodeEvent.Kind.ROTATED, rotated.name());
+                report.recordEvent(NodeEvent.EventType.ROTATED, rotated.name());
                 cluster.rotateKeys(rotated);
                 report.series("rotation: asked → all have both new keys").recordSince(start);
                 assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the rotation");
@@ -230,7 +233,7 @@ final class ClusterScaleTest {
         JoinToken token = cluster.createToken(Role.PEER, 5);
         List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
-        report.event(NodeEvent.Kind.REVOKED, "a token");
+        report.recordEvent(NodeEvent.EventType.REVOKED, "a token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException rejection = assertThrows(LabException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.containers;
 
-import io.wgfabric.scale.report.RunReport;
+import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -81,23 +81,23 @@ final class IdleResourceUsage {
         return totalCpuPercent;
     }
 
-    void addTo(RunReport report) {
+    void addTo(LoadTestReport report) {
         values.forEach((group, metrics) -> metrics.forEach((name, samples) -> {
             String[] nameAndUnit = name.split(", ", -1);
             double[] sorted = DoubleStream.of(
                             samples.stream().mapToDouble(Double::doubleValue).toArray())
                     .sorted()
                     .toArray();
-            report.fact(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
-            report.fact(group, nameAndUnit[0] + ", most", sorted[sorted.length - 1], nameAndUnit[1]);
+            report.addEntry(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
+            report.addEntry(group, nameAndUnit[0] + ", most", sorted[sorted.length - 1], nameAndUnit[1]);
         }));
-        values.forEach((group, metrics) -> report.fact(
+        values.forEach((group, metrics) -> report.addEntry(
                 "all nodes at rest",
                 "own memory, each " + group.replaceAll("^an? | at rest:", ""),
                 metrics.getOrDefault(ANONYMOUS_MEMORY, List.of()).stream()
                         .mapToDouble(Double::doubleValue)
                         .sum(),
                 "MiB"));
-        report.fact("all nodes at rest", "of one processor, all programs", totalCpuPercent, "%");
+        report.addEntry("all nodes at rest", "of one processor, all programs", totalCpuPercent, "%");
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Role;
 import io.wgfabric.scale.report.LatencyTarget;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
@@ -144,7 +144,7 @@ final class NodeEvictionTest {
     @Test
     @Order(2)
     void removalEvictsKeyAndAgentLogsReason() {
-        Table table = new Table("removed", "its last words");
+        MarkdownTable table = new MarkdownTable("removed", "its last words");
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode node = round == 0 ? lastPeer() : addReplacementPeer();
             removalSeconds.addAll(measureEviction(
@@ -155,7 +155,7 @@ final class NodeEvictionTest {
             List<String> lastLines = node.tailOutput(2);
             assertFalse(WireGuardInterfaces.exist(node), "it keeps an interface");
             assertTrue(String.join("\n", lastLines).contains("sold"), () -> "it does not say why: " + lastLines);
-            table.row(node.name(), lastLines.get(lastLines.size() - 1));
+            table.addRow(node.name(), lastLines.get(lastLines.size() - 1));
         }
         TrafficHarness.report("removal", summarize(removalSeconds) + "\n" + table);
         checkLatency("eviction by removal", removalSeconds);

@@ -59,7 +59,7 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
             assertTrue(receivesNetmapUpdate(cluster.nodes()));
             controlPlaneTimes.add(Durations.since(start));
         }
-        table.row(
+        table.addRow(
                 nodeName,
                 useHostname,
                 Durations.max(dataPlaneTimes),

@@ -219,7 +219,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         eventFuture.join();
         long wronglyDenied =
                 mismatches.stream().filter(ConnectionProbe::isAllowed).count();
-        table.row(
+        table.addRow(
                 path,
                 eventName,
                 rounds * probes.size(),

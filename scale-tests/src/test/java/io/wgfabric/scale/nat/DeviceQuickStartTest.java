@@ -18,9 +18,10 @@ final class DeviceQuickStartTest extends NamespaceTestBase {
     @Test
     void deviceReachesManagerByName() {
         NamespaceHost phone = addHost("phone");
-        table.row("device add, wg-quick up", Durations.measure(() -> wgQuickUp(phone, addDevice(phone, "phone.conf"))));
+        table.addRow(
+                "device add, wg-quick up", Durations.measure(() -> wgQuickUp(phone, addDevice(phone, "phone.conf"))));
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
-        table.row(
+        table.addRow(
                 "ping m1",
                 await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
         advertiseAndApprove(cluster.manager(), "0.0.0.0/0");

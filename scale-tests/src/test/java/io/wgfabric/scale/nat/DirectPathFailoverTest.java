@@ -57,7 +57,8 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
             Duration recoveryTime = unblockDirectPath(blockingNode);
             recoveryPings.awaitReplies(30);
             PingStats stats = recoveryPings.stop();
-            table.row(blockingNode + (incoming ? ", incoming" : ", outgoing"), outages.get(round), recoveryTime, stats);
+            table.addRow(
+                    blockingNode + (incoming ? ", incoming" : ", outgoing"), outages.get(round), recoveryTime, stats);
             assertTrue(stats.lost() <= 1, "at most the packet that is on its way: " + stats);
         }
         checkLatency("failover to a relay, median", 3, Durations.median(outages));
@@ -71,7 +72,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode blockingNode = round % 2 == 0 ? a : b;
             Duration detectionTime = blockDirectPath(blockingNode, true);
-            table.row(blockingNode + ", at rest", detectionTime, unblockDirectPath(blockingNode), "-");
+            table.addRow(blockingNode + ", at rest", detectionTime, unblockDirectPath(blockingNode), "-");
             checkLatency("an idle path is detected as dead", 15, detectionTime);
         }
     }

@@ -183,7 +183,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
             new TreeMap<>(programs).forEach((program, command) -> {
                 long start = System.nanoTime();
                 String output = node.host().sh("\"$@\"", command, names);
-                table.row(
+                table.addRow(
                         resolver,
                         managerState,
                         program,

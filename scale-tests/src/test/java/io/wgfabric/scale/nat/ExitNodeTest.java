@@ -114,7 +114,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         advertiseAndApprove(exitNode, DEFAULT_ROUTES);
         assertFalse(Await.poll(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
         assertEquals(rulesWithoutExitNode, routingRules());
-        table.row("the peer asks for the exit node", selectExitNode());
+        table.addRow("the peer asks for the exit node", selectExitNode());
         assertEquals(0, web.countedPackets("lab-arrivals"));
     }
 
@@ -123,7 +123,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     void keyRotationLosesNoPackets() {
         PingStats stats =
                 peer.startPing(WEB).measureDuring(() -> List.of(peer, exitNode).forEach(cluster::rotateKeys));
-        table.row("the keys of both ends rotate", stats);
+        table.addRow("the keys of both ends rotate", stats);
         assertEquals(0, stats.lost());
         assertTrue(peer.reaches(WEB, WEB_V6));
     }
@@ -141,7 +141,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         awaitInternetUnreachable();
         pings.close();
         exitNode.reconnect();
-        table.row("it is plugged in again", awaitInternetReachable());
+        table.addRow("it is plugged in again", awaitInternetReachable());
     }
 
     @Order(4)
@@ -150,7 +150,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         host.powerOff();
         awaitInternetUnreachable();
         peer.relaunch();
-        table.row("agent and interface are killed, and start", awaitInternetReachable());
+        table.addRow("agent and interface are killed, and start", awaitInternetReachable());
     }
 
     @Order(5)
@@ -168,7 +168,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         cluster.runCliJson("node", "quarantine", peer.name(), "--reason", "odd traffic");
         awaitInternetUnreachable();
         cluster.runCliJson("node", "release", peer.name());
-        table.row("the peer is released from a quarantine", awaitInternetReachable());
+        table.addRow("the peer is released from a quarantine", awaitInternetReachable());
     }
 
     @Order(7)

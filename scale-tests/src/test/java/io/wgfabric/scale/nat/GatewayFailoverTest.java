@@ -66,7 +66,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
                     return flow.stop().longestOutage();
                 })
                 .values());
-        table.row(scenario, DEVICES, Durations.median(outages), Durations.max(outages));
+        table.addRow(scenario, DEVICES, Durations.median(outages), Durations.max(outages));
         return Durations.max(outages);
     }
 

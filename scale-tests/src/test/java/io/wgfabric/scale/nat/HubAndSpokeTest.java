@@ -42,7 +42,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     private PingStats pingDuring(String scenario, Runnable event) {
         PingStats stats =
                 spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).measureDuring(event);
-        table.row(scenario, stats);
+        table.addRow(scenario, stats);
         return stats;
     }
 
@@ -68,7 +68,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         router.runCli("peer", "offer", "10.3.1.0/24");
         assertFalse(spoke.reaches(printer));
         approveRoutes(router, "10.3.1.0/24");
-        table.row("a network behind a spoke is approved", spoke.machine().awaitPing(printer));
+        table.addRow("a network behind a spoke is approved", spoke.machine().awaitPing(printer));
         assertEquals(
                 0,
                 spoke.startPing(printer)
@@ -143,7 +143,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         Set<Address> addresses = new HashSet<>(spoke.overlayAddresses());
         cluster.managers().forEach(hub -> addresses.add(hub.v4()));
         cluster.runCliJson("node", "quarantine", router.name(), "--reason", "odd traffic");
-        table.row(
+        table.addRow(
                 "a spoke is quarantined",
                 await(
                         "it is cut off",

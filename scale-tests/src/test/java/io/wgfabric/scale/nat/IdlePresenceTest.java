@@ -81,7 +81,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
             heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
             return heartbeatsPerNode[0] <= 2.5;
         });
-        table.row("heartbeats of a node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
+        table.addRow("heartbeats of a node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
     }
 
     @Test
@@ -100,7 +100,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
         Duration detectionTime = Durations.since(startNanos);
         disconnected.reconnect();
         frozen.unpause();
-        table.row("a pulled cable and a frozen agent show after", detectionTime);
+        table.addRow("a pulled cable and a frozen agent show after", detectionTime);
         checkLatency("failed nodes are reported offline", 15, detectionTime);
         await(
                 "both are back",
@@ -115,7 +115,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
         source.runChecked("wg", "set", FabricNode.INTERFACE, "peer", target.publicKey(), "remove");
         try (PingStream pings = source.startPing(target.v4(), Duration.ofSeconds(1))) {
             Duration restoreTime = await("the entry is back", () -> source.isDirect(target));
-            table.row("an entry that was removed is back after", restoreTime);
+            table.addRow("an entry that was removed is back after", restoreTime);
             checkLatency("a deleted peer entry is restored", 7, restoreTime);
             pings.awaitReplies(1);
         }

@@ -3,7 +3,7 @@ package io.wgfabric.scale.nat;
 import io.wgfabric.api.Address;
 import io.wgfabric.api.Prefix;
 import io.wgfabric.scale.report.LatencyTarget;
-import io.wgfabric.scale.report.Table;
+import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -33,7 +33,7 @@ abstract class NamespaceTestBase {
 
     final FabricCluster cluster;
     final NamespaceNetwork network;
-    final Table table;
+    final MarkdownTable table;
     private int hostCount;
 
     NamespaceTestBase(int managers, String... headings) {
@@ -43,7 +43,7 @@ abstract class NamespaceTestBase {
     NamespaceTestBase(FabricCluster cluster, String... headings) {
         this.cluster = cluster;
         network = cluster.network();
-        table = new Table(headings);
+        table = new MarkdownTable(headings);
     }
 
     @AfterAll

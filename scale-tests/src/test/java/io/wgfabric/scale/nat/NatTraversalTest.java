@@ -62,7 +62,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         FabricNode secondPeer = cluster.addPeer(second);
         Duration firstReplyTime = second.awaitPing(firstPeer.v4());
         PingStats stats = secondPeer.startPing(firstPeer.v4()).measureDuring(event);
-        table.row(scenario, firstReplyTime, isDirect(), stats);
+        table.addRow(scenario, firstReplyTime, isDirect(), stats);
         assertEquals(!scenario.equals(RELAYED_SCENARIO), isDirect(), "whether they are direct in the end");
         return stats;
     }
@@ -181,7 +181,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         advertiseAndApprove(router, "10.3.1.0/24");
         Duration firstReplyTime = client.machine().awaitPing(printer);
         PingStats stats = client.startPing(printer).measureDuring(() -> cluster.rotateKeys(router));
-        table.row("a network behind a peer, whose keys rotate", firstReplyTime, isDirect(), stats);
+        table.addRow("a network behind a peer, whose keys rotate", firstReplyTime, isDirect(), stats);
         assertEquals(0, stats.lost());
         approveRoutes(router, "none");
         await("the printer is silent", () -> !client.reaches(printer));

@@ -86,7 +86,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
         cluster.runCliJson("dns", "add", "orders", "CNAME", "db");
 
-        table.row("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));
+        table.addRow("DNS record added", awaitConnection(web, "orders.fabric.internal", POSTGRES, web.v4()));
         assertEquals(
                 db.v4().toString(),
                 web.host().sh("dig +short -p 51818 @$1 orders.fabric.internal | tail -n 1", web.v4()));
@@ -101,10 +101,10 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         assertEquals(NO_CONNECTION, connect(laptop, printer, HTTP));
 
         approveRoutes(db, SUBNET);
-        table.row("route approved", awaitConnection(laptop, printer, HTTP, ROUTER_ADDRESS));
+        table.addRow("route approved", awaitConnection(laptop, printer, HTTP, ROUTER_ADDRESS));
 
         approveRoutes(db, "none");
-        table.row("route withdrawn", awaitNoConnection(laptop, printer, HTTP));
+        table.addRow("route withdrawn", awaitNoConnection(laptop, printer, HTTP));
     }
 
     @Order(3)
@@ -116,10 +116,10 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         assertEquals(NO_CONNECTION, connect(laptop, internet, HTTP));
 
         laptop.runCli("peer", "exit", web);
-        table.row("exit node selected", awaitConnection(laptop, internet, HTTP, ROUTER_ADDRESS));
+        table.addRow("exit node selected", awaitConnection(laptop, internet, HTTP, ROUTER_ADDRESS));
 
         laptop.runCli("peer", "exit", "off");
-        table.row("exit node deselected", awaitNoConnection(laptop, internet, HTTP));
+        table.addRow("exit node deselected", awaitNoConnection(laptop, internet, HTTP));
     }
 
     @Order(4)
@@ -135,7 +135,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         cluster.runCliJson("policy", "set", policy.toString());
 
         // A single connection timeout could be due to a slow host, so wait for the packet filter itself.
-        table.row(
+        table.addRow(
                 "policy set",
                 await(
                         "db has installed its filter",
@@ -147,7 +147,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         assertAccess(false, laptop, POSTGRES);
 
         cluster.runCliJson("policy", "revert", "0");
-        table.row("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
+        table.addRow("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
     }
 
     /** Asserts that both a real connection to the database and the policy explain API give the expected result. */
@@ -176,14 +176,14 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
         cluster.runCliJson("mesh", "set", "--topology", "hub");
 
-        table.row(
+        table.addRow(
                 "hub topology",
                 await("the spokes drop their direct path", () -> !web.isDirect(db) && !db.isDirect(web)));
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
         assertTrue(hub.countedPackets("lab-hub") > 0, "the hub forwarded the connection");
 
         cluster.runCliJson("mesh", "set", "--topology", "mesh");
-        table.row("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
+        table.addRow("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
     /** The agent is stopped, as on a stolen laptop: it keeps its keys and tunnels and does not cooperate. */
@@ -197,7 +197,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
         cluster.runCliJson("node", "remove", laptop.name(), "--keep-token");
 
-        table.row(
+        table.addRow(
                 "peer removed",
                 await(
                         "no node has the laptop's key",

@@ -65,7 +65,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
                 .map(peer -> Duration.between(start, awaitPolicyInstalled(peer)))
                 .sorted()
                 .toList();
-        table.row(PEERS, ruleCount, commandTime, times.get(0), times.get(PEERS / 2), times.get(PEERS - 1));
+        table.addRow(PEERS, ruleCount, commandTime, times.get(0), times.get(PEERS / 2), times.get(PEERS - 1));
         checkLatency("policy of " + ruleCount + " rules reaches all peers", 20, times.get(PEERS - 1));
     }
 

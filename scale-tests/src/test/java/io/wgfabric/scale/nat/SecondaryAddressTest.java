@@ -30,7 +30,7 @@ final class SecondaryAddressTest extends NamespaceTestBase {
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
         FabricNode client = cluster.addPeer(firewalledHost);
 
-        table.row("the first answer", client.machine().awaitPing(server.v4()));
+        table.addRow("the first answer", client.machine().awaitPing(server.v4()));
 
         assertTrue(client.isDirect(server), "they talk through a manager");
     }

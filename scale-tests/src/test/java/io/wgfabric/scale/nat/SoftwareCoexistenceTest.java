@@ -108,7 +108,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         long leakedPackets = cleartextPackets(host) - cleartextBefore;
         nodePings.awaitReplies(10);
         Duration outage = nodePings.stop().longestOutage();
-        table.row(
+        table.addRow(
                 software.title(),
                 outage,
                 subnetPings.stop().longestOutage(),
@@ -132,7 +132,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "both are told",
                 () -> Stream.of(node, clone)
                         .allMatch(each -> doctorFindings(each.host()).contains("two places")));
-        table.row(
+        table.addRow(
                 "a cloned folder",
                 pings.stop(),
                 "-",
@@ -163,7 +163,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         assertEquals(
                 0, cluster.runCliJson("token", "show", token.id()).path("used").asInt());
         assertTrue(observer.reaches(cluster.manager().v4()));
-        table.row("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.tailOutput(1));
+        table.addRow("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.tailOutput(1));
     }
 
     @AfterEach

@@ -29,6 +29,6 @@ final class StunOnlyManagerTest extends NamespaceTestBase {
         FabricNode natPeer = cluster.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
         natPeer.launch(cluster.peerToken());
         natPeer.awaitReady();
-        table.row(cluster.addPeer(cluster.peerToken(), List.of()).machine().awaitPing(natPeer.v4()));
+        table.addRow(cluster.addPeer(cluster.peerToken(), List.of()).machine().awaitPing(natPeer.v4()));
     }
 }

@@ -71,7 +71,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
             assertTrue(hasFailedOver(), "the site went back");
             Collections.reverse(routers);
         }
-        table.row(fault, ROUNDS, Durations.median(outages), Durations.max(outages), lost);
+        table.addRow(fault, ROUNDS, Durations.median(outages), Durations.max(outages), lost);
         checkLatency("failover when a subnet router " + fault, targetSeconds, Durations.max(outages));
         assertEquals(0, lost);
     }

@@ -143,12 +143,12 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Test
     void quarantineAndExpiryDisconnectDevice() {
         cluster.runCliJson("node", "quarantine", "phone", "--reason", "lost");
-        table.row(
+        table.addRow(
                 "a phone is quarantined",
                 await("it is cut off", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
         NamespaceHost guest = addHost("guest");
         wgQuickUp(guest, addDevice(guest, "guest.conf", "--ttl", "20s"));
-        table.row("a new device has an answer", guest.awaitPing(db.v4()));
+        table.addRow("a new device has an answer", guest.awaitPing(db.v4()));
         await("it has expired", () -> !guest.reaches(db.v4()));
         assertEquals(
                 "expired",

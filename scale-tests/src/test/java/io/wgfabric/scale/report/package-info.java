@@ -1,4 +1,4 @@
-/** The files that a run's report is written as. */
+/** Tests of the HTML, JSON and histogram files of a test report. */
 @NullMarked
 package io.wgfabric.scale.report;
 

@@ -6,21 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class TablePageTest {
-    private final String page = TablePage.of(
+class HtmlTablePageTest {
+    private final String page = HtmlTablePage.render(
             "joins",
             "2 cores",
             List.of(List.of(
                     List.of("<system>", "per second"), List.of("ours", "1,500.5"), List.of("3 others", "150.05"))));
 
     @Test
-    void aBarIsAsLongAsItsFigureIsBesideTheLargest() {
+    void scalesBarsRelativeToLargestValue() {
         assertTrue(page.contains("width:100.0%"), page);
         assertTrue(page.contains("width:10.0%"), page);
     }
 
     @Test
-    void whatNamesARowIsNoFigureAndTextIsNoMarkup() {
+    void escapesTextAndDrawsNoBarsForRowLabels() {
         assertFalse(page.contains("<system>"), page);
         assertFalse(page.contains("width:300"), page);
         assertTrue(page.split("class=\"bar\"", -1).length == 3, page);

@@ -1,8 +1,8 @@
 package io.wgfabric.scale.report;
 
-/** The style of the page, in light and in dark. */
-final class Style {
-    /** The style sheet. It is not escaped where it is used: it has none of the characters that would be. */
+/** The stylesheet of the HTML reports, with light and dark themes. */
+final class ReportStylesheet {
+    /** The CSS text. It is embedded unescaped, so it must not contain characters that need escaping. */
     static final String CSS = """
             :root { color-scheme: light dark; --plane: #f9f9f7; --surface: #fcfcfb; --ink: #0b0b0b; --second: #52514e;
               --muted: #767570; --grid: #e1e0d9; --base: #c3c2b7; --edge: #e4e3dd; --good: #b7d3f6; --self: #ecebe5;
@@ -63,5 +63,5 @@ final class Style {
             .cross { stroke: var(--surface); stroke-width: 2; }
             """;
 
-    private Style() {}
+    private ReportStylesheet() {}
 }

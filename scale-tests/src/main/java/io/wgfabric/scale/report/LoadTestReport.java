@@ -1,0 +1,141 @@
+package io.wgfabric.scale.report;
+
+import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Collects the measurements of a load test and writes them to a directory. The run's clock starts at construction.
+ * Thread-safe; the report can be written repeatedly while recording continues.
+ */
+public final class LoadTestReport {
+    /** The file name of the HTML report. */
+    public static final String HTML_FILE = "report.html";
+
+    /** The file name of the machine-readable summary. */
+    public static final String SUMMARY_FILE = "summary.json";
+
+    private static final int TICKS_PER_HALF_DISTANCE = 5;
+    private static final double MICROS_PER_MILLI = 1000.0;
+
+    private final String title;
+    private final Instant startTime;
+    private final long startNanos = System.nanoTime();
+    private final Map<String, LatencySeries> series = new LinkedHashMap<>();
+    private final List<NodeEvent> events = new ArrayList<>();
+    private final Map<String, ReachabilityMatrix> reachability = new LinkedHashMap<>();
+    private final List<ReportEntry> headlines = new ArrayList<>();
+    private final List<ReportEntry> entries = new ArrayList<>();
+
+    public LoadTestReport(String title) {
+        this(title, Instant.now());
+    }
+
+    LoadTestReport(String title, Instant startTime) {
+        this.title = title;
+        this.startTime = startTime.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    /** Returns the time since the start of the run. */
+    public Duration elapsed() {
+        return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    /**
+     * Returns the latency series with the given name, creating it on first use. The HTML report shows series in
+     * creation order.
+     */
+    public synchronized LatencySeries series(String name) {
+        return series.computeIfAbsent(name, LatencySeries::new);
+    }
+
+    /** Records a node event at the current time. */
+    public void recordEvent(NodeEvent.EventType type, String node) {
+        recordEvent(elapsed(), type, node);
+    }
+
+    /**
+     * Records a node event at the given time.
+     *
+     * @param elapsed the time since the start of the run; see {@link #elapsed}
+     */
+    public synchronized void recordEvent(Duration elapsed, NodeEvent.EventType type, String node) {
+        events.add(new NodeEvent(elapsed, type, node));
+    }
+
+    /**
+     * Adds a reachability matrix, replacing any earlier one for the same phase.
+     *
+     * @param phase the phase in which it was measured, such as {@code after the join}
+     */
+    public synchronized void addReachability(String phase, ReachabilityMatrix matrix) {
+        reachability.put(phase, matrix);
+    }
+
+    /** Adds a key metric to the top of the HTML report, which has room for about five. */
+    public synchronized void addHeadline(String name, double value, String unit) {
+        headlines.add(ReportEntry.of("", name, value, unit));
+    }
+
+    /**
+     * Adds a numeric entry.
+     *
+     * @param group the subject that it describes, such as {@code machine} or a manager's name
+     */
+    public synchronized void addEntry(String group, String name, double value, String unit) {
+        entries.add(ReportEntry.of(group, name, value, unit));
+    }
+
+    public synchronized void addEntry(String group, String name, String text) {
+        entries.add(ReportEntry.of(group, name, text));
+    }
+
+    /** Adds this machine's hardware and software details to the {@code machine} group. */
+    public synchronized void addSystemInfo() {
+        entries.addAll(SystemInfo.entries());
+    }
+
+    /**
+     * Writes {@value #SUMMARY_FILE}, {@value #HTML_FILE} and one {@code .hgrm} file per series (HdrHistogram's text
+     * format, in milliseconds).
+     *
+     * @return the path of the HTML report
+     * @throws IOException if the directory cannot be created or written
+     */
+    public Path write(Path directory) throws IOException {
+        ReportSnapshot snapshot = snapshot();
+        Files.createDirectories(directory);
+        for (Map.Entry<String, String> file : snapshot.fileNames().entrySet()) {
+            Histogram histogram = Objects.requireNonNull(snapshot.series().get(file.getKey()));
+            writeHistogram(directory.resolve(file.getValue()), histogram);
+        }
+        Files.writeString(
+                directory.resolve(SUMMARY_FILE),
+                Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(ReportSummary.of(snapshot)) + "\n");
+        return Files.writeString(directory.resolve(HTML_FILE), HtmlReportRenderer.render(snapshot));
+    }
+
+    private static void writeHistogram(Path file, Histogram histogram) throws IOException {
+        try (PrintStream out = new PrintStream(file.toFile(), StandardCharsets.UTF_8)) {
+            histogram.outputPercentileDistribution(out, TICKS_PER_HALF_DISTANCE, MICROS_PER_MILLI);
+        }
+    }
+
+    private synchronized ReportSnapshot snapshot() {
+        Map<String, Histogram> histograms = new LinkedHashMap<>();
+        series.forEach((name, latencies) -> histograms.put(name, latencies.histogram()));
+        return new ReportSnapshot(title, startTime, elapsed(), histograms, events, reachability, headlines, entries);
+    }
+}

@@ -1,0 +1,80 @@
+package io.wgfabric.scale.report;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The measured reachability of every directed pair in a set of nodes. Immutable.
+ *
+ * @param names the node names, in display order
+ */
+public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
+
+    /** Builds a matrix in which every pair is reachable unless marked otherwise. */
+    public static final class Builder {
+        private final Map<String, Integer> index = new LinkedHashMap<>();
+        private final List<BitSet> unreachable = new ArrayList<>();
+
+        private Builder(List<String> names) {
+            for (String name : names) {
+                if (index.put(name, unreachable.size()) != null) {
+                    throw new IllegalArgumentException("two nodes of a matrix have one name");
+                }
+                unreachable.add(new BitSet(names.size()));
+            }
+        }
+
+        /** Records that one node cannot reach another. */
+        public Builder addUnreachable(String from, String to) {
+            int source = indexOf(from);
+            int target = indexOf(to);
+            if (source == target) {
+                throw new IllegalArgumentException("a node does not ask itself");
+            }
+            unreachable.get(source).set(target);
+            return this;
+        }
+
+        private int indexOf(String name) {
+            Integer position = index.get(name);
+            if (position == null) {
+                throw new IllegalArgumentException("no node of the matrix has that name");
+            }
+            return position;
+        }
+
+        public ReachabilityMatrix build() {
+            return new ReachabilityMatrix(List.copyOf(index.keySet()), unreachable);
+        }
+    }
+
+    public ReachabilityMatrix {
+        names = List.copyOf(names);
+        unreachable = unreachable.stream().map(row -> (BitSet) row.clone()).toList();
+    }
+
+    /**
+     * Returns a builder for the given nodes.
+     *
+     * @throws IllegalArgumentException if the names are not unique
+     */
+    public static Builder builder(List<String> names) {
+        return new Builder(names);
+    }
+
+    /** Returns the number of directed pairs of distinct nodes. */
+    public int pairCount() {
+        return names.size() * Math.max(0, names.size() - 1);
+    }
+
+    public int failureCount() {
+        return unreachable.stream().mapToInt(BitSet::cardinality).sum();
+    }
+
+    boolean isUnreachable(int from, int to) {
+        return unreachable.get(from).get(to);
+    }
+}

@@ -1,0 +1,133 @@
+package io.wgfabric.scale.report;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/** The contents of {@value LoadTestReport#SUMMARY_FILE}. The name of each numeric field ends in its unit. */
+record ReportSummary(
+        String title,
+        Instant started,
+        double seconds,
+        List<LatencySummary> latencies,
+        List<MilestoneSummary> steps,
+        List<EventMarker> marks,
+        List<ReachabilitySummary> reachability,
+        List<SummaryEntry> entries) {
+
+    /**
+     * The percentiles of one latency series.
+     *
+     * @param file the name of the file with the full histogram
+     */
+    record LatencySummary(
+            String name,
+            long count,
+            double p50Millis,
+            double p90Millis,
+            double p99Millis,
+            double p999Millis,
+            double maxMillis,
+            String file) {}
+
+    /**
+     * How many nodes reached a milestone, and when.
+     *
+     * @param lastSeconds the time from the start of the run until the last node reached it
+     */
+    record MilestoneSummary(String kind, int count, double firstSeconds, double lastSeconds) {}
+
+    record EventMarker(double atSeconds, String kind, String node) {}
+
+    record ReachabilitySummary(String phase, int nodes, int pairs, int failed) {}
+
+    /**
+     * A numeric or text entry of the report.
+     *
+     * @param value the numeric value, or null if the entry has text instead
+     */
+    record SummaryEntry(
+            String group,
+            String name,
+            @Nullable Double value,
+            @Nullable String text,
+            String unit) {}
+
+    static ReportSummary of(ReportSnapshot report) {
+        return new ReportSummary(
+                report.title(),
+                report.startTime(),
+                NumberFormats.roundToThousandths(report.duration().toNanos() / 1e9),
+                latencies(report),
+                steps(report),
+                report.markers().stream()
+                        .map(event -> new EventMarker(
+                                NumberFormats.roundToThousandths(event.seconds()),
+                                event.type().label(),
+                                event.node()))
+                        .toList(),
+                report.reachability().entrySet().stream()
+                        .map(entry -> new ReachabilitySummary(
+                                entry.getKey(),
+                                entry.getValue().names().size(),
+                                entry.getValue().pairCount(),
+                                entry.getValue().failureCount()))
+                        .toList(),
+                entries(report));
+    }
+
+    private static List<LatencySummary> latencies(ReportSnapshot report) {
+        List<LatencySummary> latencies = new ArrayList<>();
+        Map<String, String> files = report.fileNames();
+        report.series().forEach((name, histogram) -> {
+            String file = Objects.requireNonNull(files.get(name));
+            latencies.add(new LatencySummary(
+                    name,
+                    histogram.getTotalCount(),
+                    percentileMillis(histogram, 50),
+                    percentileMillis(histogram, 90),
+                    percentileMillis(histogram, 99),
+                    percentileMillis(histogram, 99.9),
+                    percentileMillis(histogram, 100),
+                    file));
+        });
+        return latencies;
+    }
+
+    private static double percentileMillis(Histogram histogram, double percentile) {
+        return histogram.getValueAtPercentile(percentile) / 1e3;
+    }
+
+    private static List<MilestoneSummary> steps(ReportSnapshot report) {
+        List<MilestoneSummary> steps = new ArrayList<>();
+        for (NodeEvent.EventType kind : NodeEvent.EventType.values()) {
+            List<NodeEvent> events = report.milestones(kind);
+            if (!events.isEmpty() && kind.isMilestone()) {
+                steps.add(new MilestoneSummary(
+                        kind.label(),
+                        events.size(),
+                        NumberFormats.roundToThousandths(events.get(0).seconds()),
+                        NumberFormats.roundToThousandths(
+                                events.get(events.size() - 1).seconds())));
+            }
+        }
+        return steps;
+    }
+
+    private static List<SummaryEntry> entries(ReportSnapshot report) {
+        List<ReportEntry> entries = new ArrayList<>(report.headlines());
+        entries.addAll(report.entries());
+        return entries.stream()
+                .map(entry -> new SummaryEntry(
+                        entry.group(),
+                        entry.name(),
+                        entry.value(),
+                        entry.value() == null ? entry.text() : null,
+                        entry.unit()))
+                .toList();
+    }
+}

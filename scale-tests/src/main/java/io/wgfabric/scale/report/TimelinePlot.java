@@ -1,0 +1,151 @@
+package io.wgfabric.scale.report;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Plots how many nodes had reached each milestone over time, with markers for events such as kills and key rotations.
+ */
+final class TimelinePlot {
+    private static final double WIDTH = 1080;
+    private static final double LEFT = 56;
+    private static final double RIGHT = 1060;
+    private static final double PLOT_HEIGHT = 240;
+    private static final double BOTTOM_MARGIN = 44;
+    private static final double MARKER_ROW_HEIGHT = 16;
+    private static final double TOP_MARGIN = 14;
+    private static final int MAX_MARKER_ROWS = 6;
+    private static final double CHAR_WIDTH = 6.4;
+    private static final int MAX_Y_TICKS = 5;
+    private static final int MAX_X_TICKS = 10;
+
+    /** A marker's label in one of the rows above the plot. Row -1 means that the label does not fit and is hidden. */
+    private record MarkerLabel(NodeEvent marker, double x, int row, boolean leftOfMarker) {}
+
+    private final ReportSnapshot report;
+    private final PlotAxis timeAxis;
+    private final List<MarkerLabel> labels;
+    private final PlotArea plotArea;
+
+    private TimelinePlot(ReportSnapshot report) {
+        this.report = report;
+        List<NodeEvent> events = report.events();
+        timeAxis = PlotAxis.covering(
+                events.isEmpty() ? 0 : events.get(events.size() - 1).seconds(), MAX_X_TICKS);
+        labels = layOutLabels();
+        int rows = labels.stream().mapToInt(label -> label.row() + 1).max().orElse(0);
+        double top = TOP_MARGIN + rows * MARKER_ROW_HEIGHT;
+        plotArea = new PlotArea(LEFT, top, RIGHT, top + PLOT_HEIGHT);
+    }
+
+    static String render(ReportSnapshot report) {
+        return new TimelinePlot(report).draw();
+    }
+
+    /** Places each label in the first row where it does not overlap the previous one. */
+    private List<MarkerLabel> layOutLabels() {
+        double[] rowEnds = new double[MAX_MARKER_ROWS];
+        List<MarkerLabel> placed = new ArrayList<>();
+        for (NodeEvent marker : report.markers()) {
+            double x = LEFT + timeAxis.fractionOf(marker.seconds()) * (RIGHT - LEFT);
+            double width = labelText(marker).length() * CHAR_WIDTH;
+            boolean leftOfMarker = x + width > RIGHT;
+            double start = leftOfMarker ? x - width : x;
+            int row = 0;
+            while (row < MAX_MARKER_ROWS && rowEnds[row] > start) {
+                row++;
+            }
+            boolean fits = row < MAX_MARKER_ROWS;
+            if (fits) {
+                rowEnds[row] = start + width + CHAR_WIDTH;
+            }
+            placed.add(new MarkerLabel(marker, x, fits ? row : -1, leftOfMarker));
+        }
+        return placed;
+    }
+
+    private static String labelText(NodeEvent marker) {
+        return marker.node() + " " + marker.type().label();
+    }
+
+    private String draw() {
+        int maxCount = 0;
+        List<NodeEvent.EventType> types = milestoneTypes(report);
+        for (NodeEvent.EventType type : types) {
+            maxCount = Math.max(maxCount, report.milestones(type).size());
+        }
+        PlotAxis countAxis = PlotAxis.covering(maxCount, MAX_Y_TICKS);
+        HtmlBuilder out = PlotArea.openSvg(WIDTH, plotArea.bottom() + BOTTOM_MARGIN, "nodes over time");
+        plotArea.drawYAxis(out, countAxis);
+        timeAxis.ticks().forEach(tick -> plotArea.drawXTick(out, timeAxis.fractionOf(tick), timeAxis.label(tick)));
+        out.textElement(
+                "text",
+                "seconds",
+                "class",
+                "tick middle",
+                "x",
+                plotArea.x(0.5),
+                "y",
+                plotArea.bottom() + BOTTOM_MARGIN - 6);
+        for (MarkerLabel label : labels) {
+            drawMarker(out, label);
+        }
+        for (int i = 0; i < types.size(); i++) {
+            out.emptyElement("path", "class", "line c" + i, "d", stepPath(report.milestones(types.get(i)), countAxis));
+        }
+        return out.close().toString();
+    }
+
+    /** Returns the milestones that at least one node reached, in the order of their curve colors. */
+    static List<NodeEvent.EventType> milestoneTypes(ReportSnapshot report) {
+        List<NodeEvent.EventType> types = new ArrayList<>();
+        for (NodeEvent.EventType type : NodeEvent.EventType.values()) {
+            if (type.isMilestone() && !report.milestones(type).isEmpty()) {
+                types.add(type);
+            }
+        }
+        return types;
+    }
+
+    /** Returns an SVG path that steps up by one at each event. Events within half a pixel of each other are merged. */
+    private String stepPath(List<NodeEvent> events, PlotAxis countAxis) {
+        StringBuilder path = new StringBuilder("M" + HtmlBuilder.formatCoordinate(plotArea.left()) + " "
+                + HtmlBuilder.formatCoordinate(plotArea.bottom()));
+        for (int i = 0; i < events.size(); i++) {
+            double x = plotArea.x(timeAxis.fractionOf(events.get(i).seconds()));
+            boolean last = i == events.size() - 1;
+            if (!last && plotArea.x(timeAxis.fractionOf(events.get(i + 1).seconds())) - x < 0.5) {
+                continue;
+            }
+            path.append("H").append(HtmlBuilder.formatCoordinate(x));
+            path.append("V").append(HtmlBuilder.formatCoordinate(plotArea.y(countAxis.fractionOf(i + 1.0))));
+        }
+        return path.append("H")
+                .append(HtmlBuilder.formatCoordinate(plotArea.right()))
+                .toString();
+    }
+
+    private void drawMarker(HtmlBuilder out, MarkerLabel label) {
+        double x = label.x();
+        double top = label.row() < 0 ? plotArea.top() : TOP_MARGIN + label.row() * MARKER_ROW_HEIGHT;
+        out.open("g");
+        out.textElement(
+                "title",
+                labelText(label.marker()) + " at "
+                        + NumberFormats.format(label.marker().seconds()) + " s");
+        String cssClass = label.marker().type() == NodeEvent.EventType.KILLED ? "mark bad" : "mark";
+        out.emptyElement("line", "class", cssClass, "x1", x, "x2", x, "y1", top - 10, "y2", plotArea.bottom());
+        if (label.row() >= 0) {
+            out.textElement(
+                    "text",
+                    labelText(label.marker()),
+                    "class",
+                    label.leftOfMarker() ? "label end" : "label",
+                    "x",
+                    label.leftOfMarker() ? x - 4 : x + 4,
+                    "y",
+                    top);
+        }
+        out.close();
+    }
+}

@@ -1,0 +1,234 @@
+package io.wgfabric.scale.report;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.parsers.ParserConfigurationException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.w3c.dom.Document;
+import org.w3c.dom.Element;
+import org.w3c.dom.NodeList;
+import org.xml.sax.InputSource;
+import org.xml.sax.SAXException;
+import tools.jackson.databind.JsonNode;
+
+class LoadTestReportTest {
+    private static final String MALICIOUS_TEXT = "</td><script>alert('1')</script>\"&\u0000";
+
+    @TempDir
+    private Path directory;
+
+    private Document renderPage(LoadTestReport report) throws IOException {
+        String text = Files.readString(report.write(directory));
+        try {
+            return DocumentBuilderFactory.newInstance()
+                    .newDocumentBuilder()
+                    .parse(new InputSource(new StringReader(text)));
+        } catch (SAXException | ParserConfigurationException e) {
+            throw new IOException("the page is not well-formed", e);
+        }
+    }
+
+    private JsonNode readSummary() throws IOException {
+        return Json.mapper().readTree(Files.readString(directory.resolve(LoadTestReport.SUMMARY_FILE)));
+    }
+
+    private static List<Element> elements(Document page, String tag) {
+        NodeList nodes = page.getElementsByTagName(tag);
+        return IntStream.range(0, nodes.getLength())
+                .mapToObj(i -> (Element) nodes.item(i))
+                .toList();
+    }
+
+    private static long countWithClass(Document page, String tag, String cssClass) {
+        return elements(page, tag).stream()
+                .filter(element ->
+                        List.of(element.getAttribute("class").split(" ", -1)).contains(cssClass))
+                .count();
+    }
+
+    @Test
+    void writesPercentilesToAllFiles() throws IOException {
+        LoadTestReport report = new LoadTestReport("known");
+        for (int millis = 1; millis <= 1_000; millis++) {
+            report.series("join latency").record(Duration.ofMillis(millis));
+        }
+
+        Document page = renderPage(report);
+
+        List<String> cells =
+                elements(page, "td").stream().map(Element::getTextContent).toList();
+        assertEquals(
+                List.of("join latency", "1,000", "500 ms", "900 ms", "990 ms", "999 ms", "1 s"),
+                normalizeRounding(cells));
+        JsonNode latency = readSummary().path("latencies").path(0);
+        assertEquals(1_000, latency.path("count").asLong());
+        assertEquals(500, latency.path("p50Millis").asDouble(), 0.5);
+        assertEquals(900, latency.path("p90Millis").asDouble(), 1);
+        assertEquals(990, latency.path("p99Millis").asDouble(), 1);
+        assertEquals(999, latency.path("p999Millis").asDouble(), 1);
+        assertEquals(1_000, latency.path("maxMillis").asDouble(), 1);
+        String histogram =
+                Files.readString(directory.resolve(latency.path("file").asString("")));
+        assertTrue(histogram.contains("Total count    =         1000"), histogram);
+    }
+
+    /** Normalizes rounding: the histogram keeps three significant digits, so the last one may be off by one. */
+    private static List<String> normalizeRounding(List<String> cells) {
+        return cells.stream().map(cell -> cell.equals("1.00 s") ? "1 s" : cell).toList();
+    }
+
+    @Test
+    void escapesMarkupInNames() throws IOException {
+        LoadTestReport report = new LoadTestReport(MALICIOUS_TEXT);
+        report.recordEvent(NodeEvent.EventType.JOINED, MALICIOUS_TEXT);
+        report.recordEvent(NodeEvent.EventType.KILLED, MALICIOUS_TEXT);
+        report.series(MALICIOUS_TEXT).record(Duration.ofMillis(3));
+        report.addReachability(
+                MALICIOUS_TEXT,
+                ReachabilityMatrix.builder(List.of(MALICIOUS_TEXT, "b"))
+                        .addUnreachable(MALICIOUS_TEXT, "b")
+                        .build());
+        report.addHeadline(MALICIOUS_TEXT, 1, MALICIOUS_TEXT);
+        report.addEntry(MALICIOUS_TEXT, MALICIOUS_TEXT, MALICIOUS_TEXT);
+
+        Document page = renderPage(report);
+
+        assertEquals(List.of(), elements(page, "script"));
+        String sanitized = MALICIOUS_TEXT.replace('\u0000', '\uFFFD');
+        assertEquals(sanitized, elements(page, "h1").get(0).getTextContent());
+        assertTrue(elements(page, "td").stream()
+                .anyMatch(cell -> cell.getTextContent().equals(sanitized)));
+    }
+
+    @Test
+    void givesEachSeriesUniqueSafeFileName() throws IOException {
+        LoadTestReport report = new LoadTestReport("files");
+        List.of("a/b", "a b", "../../a", "…")
+                .forEach(name -> report.series(name).record(Duration.ZERO));
+
+        report.write(directory);
+
+        try (Stream<Path> files = Files.walk(directory)) {
+            Set<String> names = files.filter(Files::isRegularFile)
+                    .map(file -> directory.relativize(file).toString())
+                    .collect(Collectors.toCollection(TreeSet::new));
+            assertEquals(
+                    new TreeSet<>(Set.of(
+                            "a-b.hgrm",
+                            "a-b-2.hgrm",
+                            "a.hgrm",
+                            "series.hgrm",
+                            LoadTestReport.HTML_FILE,
+                            LoadTestReport.SUMMARY_FILE)),
+                    names);
+        }
+    }
+
+    @Test
+    void rendersEmptyReport() throws IOException {
+        assertEquals(
+                1, elements(renderPage(new LoadTestReport("nothing")), "h1").size());
+
+        LoadTestReport empty = new LoadTestReport("series and matrix without content");
+        empty.series("never");
+        empty.addReachability("of nobody", ReachabilityMatrix.builder(List.of()).build());
+        empty.addReachability(
+                "of one", ReachabilityMatrix.builder(List.of("m1")).build());
+
+        Document page = renderPage(empty);
+
+        assertEquals("–", elements(page, "td").get(2).getTextContent());
+        assertEquals(2, countWithClass(page, "p", "passed"));
+        assertEquals(0, readSummary().path("latencies").path(0).path("count").asLong(-1));
+    }
+
+    @Test
+    void countsAndHighlightsFailedPairs() throws IOException {
+        LoadTestReport report = new LoadTestReport("reach");
+        report.addReachability(
+                "then",
+                ReachabilityMatrix.builder(List.of("a", "b", "c", "d"))
+                        .addUnreachable("a", "c")
+                        .addUnreachable("a", "d")
+                        .addUnreachable("c", "a")
+                        .build());
+
+        Document page = renderPage(report);
+
+        assertEquals(
+                "✗ 9 of 12 directed pairs of 4 nodes",
+                elements(page, "p").get(1).getTextContent());
+        List<String> titles =
+                elements(page, "title").stream().map(Element::getTextContent).toList();
+        assertEquals(List.of("reach", "a → c … d", "c → a"), titles);
+        assertEquals(
+                2,
+                elements(page, "rect").stream()
+                        .filter(rect -> rect.getAttribute("fill").equals("url(#bad1)"))
+                        .count());
+        assertEquals(
+                3, readSummary().path("reachability").path(0).path("failed").asInt());
+    }
+
+    @Test
+    void timelineHasCurvePerStepAndLinePerMark() throws IOException {
+        LoadTestReport report = new LoadTestReport("time");
+        report.recordEvent(Duration.ofSeconds(4), NodeEvent.EventType.JOINED, "b");
+        report.recordEvent(Duration.ofSeconds(2), NodeEvent.EventType.JOINED, "a");
+        report.recordEvent(Duration.ofSeconds(1), NodeEvent.EventType.STARTED, "a");
+        report.recordEvent(Duration.ofSeconds(3), NodeEvent.EventType.KILLED, "m1");
+
+        Document page = renderPage(report);
+
+        assertEquals(2, countWithClass(page, "path", "line"));
+        assertEquals(1, countWithClass(page, "line", "mark"));
+        JsonNode joined = readSummary().path("steps").path(1);
+        assertEquals("joined", joined.path("kind").asString(""));
+        assertEquals(2, joined.path("firstSeconds").asDouble());
+        assertEquals(4, joined.path("lastSeconds").asDouble());
+        assertEquals("m1", readSummary().path("marks").path(0).path("node").asString(""));
+    }
+
+    @Test
+    void pageIsSelfContained() throws IOException {
+        Document page = renderPage(SampleReports.large());
+
+        for (Element element : elements(page, "*")) {
+            assertFalse(element.hasAttribute("href") || element.hasAttribute("src"), element.getTagName());
+        }
+        assertFalse(ReportStylesheet.CSS.contains("url("));
+        assertEquals(8 + 1 + 1, elements(page, "svg").size());
+    }
+
+    @Test
+    void rejectsInvalidInput() {
+        LoadTestReport report = new LoadTestReport("refused");
+        LatencySeries series = report.series("s");
+        assertThrows(IllegalArgumentException.class, () -> series.record(Duration.ofNanos(-1)));
+        assertThrows(IllegalArgumentException.class, () -> series.record(LatencySeries.MAX_LATENCY.plusNanos(1)));
+        assertThrows(IllegalArgumentException.class, () -> ReachabilityMatrix.builder(List.of("a", "a")));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> ReachabilityMatrix.builder(List.of("a")).addUnreachable("a", "b"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> ReachabilityMatrix.builder(List.of("a")).addUnreachable("a", "a"));
+    }
+}
